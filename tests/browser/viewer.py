@@ -73,7 +73,7 @@ def use(browser):
         click(browser, By.LINK_TEXT, "answers")
         expect(browser, MARKUP, "answers")
         click(browser, By.LINK_TEXT, "report")
-        expect(browser, "answers passed the tests", "solved")
+        expect(browser, "answers passed", "solved")
     with viewing(browser, "TRAIN"):
         click(browser, By.LINK_TEXT, "report")
         expect(browser, "--exclude test.jsonl", "selection")

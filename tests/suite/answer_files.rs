@@ -232,7 +232,7 @@ fn an_unclear_file_is_refused_and_a_useless_one_gets_warnings() {
             0,
             "rows for SFT: 1",
         ),
-        (json!({ "id": id, "completion": [said("Hm."), said(CODE)] }), 0, "passed the tests: 1 of 1"),
+        (json!({ "id": id, "completion": [said("Hm."), said(CODE)] }), 0, "that passed: 1 of 1"),
     ];
     for (number, (row, code, message)) in cases.into_iter().enumerate() {
         write(&folder.join("a.jsonl"), &[row]);

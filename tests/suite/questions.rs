@@ -14,7 +14,7 @@ use crate::{
     standing::json,
 };
 
-const QUESTIONS: &str = "--writer openai --task deduction,abduction --renderings 3";
+const QUESTIONS: &str = "--writer openai --task deduction,abduction --renderings 3 --names keep";
 
 const FARE: &str = "def fare(zones, riders):
     if zones < 0:
@@ -83,6 +83,38 @@ fn questions_take_deep_and_different_paths_for_one_request() {
 }
 
 #[test]
+fn a_question_masks_the_names_and_its_function_stays_known() {
+    let code = format!("BASE_RATE = 7\n\n{}", FARE.replace("* 7", "* BASE_RATE"));
+    let scene = writing(&code, FARE_CALLS);
+    let samples = scene.run("out", "--writer openai --review off --task induction,deduction,abduction");
+    let [induction, deduction, abduction] = &samples[..] else { panic!("{samples:?}") };
+    assert_eq!((induction.function_name.as_str(), induction.traits.masked), ("fare", false));
+
+    let server = Server::start(&[]);
+    for question in [deduction, abduction] {
+        let shown = format!("{}{}", question.prompt, question.completion);
+        assert!(["fare", "zones", "rider", "total", "BASE"].iter().all(|name| !shown.contains(name)), "{shown}");
+        assert!(question.traits.masked && question.traits.original_code == Some(induction.code.clone()));
+        assert_eq!(question.measures.parameters, ["a", "b"]);
+        assert_eq!(reward(&server, question, &question.completion), 1.0);
+    }
+
+    expect_exit(0, scene.path(), "select out --out selected");
+    let selected = read_samples(&scene.path().join("selected")).expect("samples");
+    assert!(selected.iter().map(|sample| &sample.id).eq(samples.iter().map(|sample| &sample.id)), "{selected:?}");
+
+    expect_exit(0, scene.path(), "assemble out --task deduction,abduction --names keep --out named");
+    expect_exit(0, scene.path(), "select out named --out merged");
+    assert_eq!(counts(&scene.path().join("merged"))["samples"], 5);
+    assert!(!printed(scene.path(), "collect out/data/part-00000.parquet").contains("def func"));
+
+    expect_exit(0, scene.path(), "select out --where task=='deduction' --out asked");
+    fs::rename(scene.path().join("code.py"), scene.path().join("copy.py")).expect("it exists");
+    expect_exit(0, scene.path(), "run copy.py --writer builtin --exclude asked --out again");
+    assert_eq!(counts(&scene.path().join("again"))["samples"], 0);
+}
+
+#[test]
 fn a_function_without_a_good_call_says_why() {
     let numbers = "x=14; x=23; x=35; x=46; x=58; x=67";
     let lists = "x=[9, 4]; x=[8, 3, 5]; x=[3, 17]; x=[21, 6]";
@@ -92,12 +124,19 @@ fn a_function_without_a_good_call_says_why() {
         ("return max(x) if len(x) < 9 else 0", lists, "first or last item"),
         ("return 'high' if x > 40 else 'low' if x > 20 else 'none'", numbers, "stands in the code"),
         ("return sum(x) if len(x) < 9 else 0", lists, "length, sum or extreme"),
+        ("return sorted(x, reverse=True)[::-1]", lists, "sorted, reversed"),
         ("return ' | '.join(map(str, x))", lists, "copied from the arguments"),
         ("return 7 * (x % 2 + 3)", numbers, "many calls share"),
         ("return 100 / x + x / 13", numbers, "needs a calculator"),
         ("import math\n    return round(math.sin(x) * x, 2)", numbers, "needs a calculator"),
         ("import hashlib\n    return hashlib.md5(bytes(x)).hexdigest()[:4] + 'z'", numbers, "hashes"),
         ("return sum(n % 7 for n in range(x * 40))", numbers, "too many steps"),
+        (
+            "for y in [x]:\n        for z in range(y - 99):\n            x += z\n    return x * 7",
+            numbers,
+            "innermost loop",
+        ),
+        (&format!("y = [\n{}]\n    return x * 7", "        0,\n".repeat(120)), numbers, "little of the shown code"),
     ] {
         let scene =
             writing(&format!("def f(x):\n    if x is None:\n        raise ValueError\n    x = x\n    {body}\n"), calls);
@@ -131,6 +170,10 @@ fn the_sandbox_finds_the_lazy_calls_that_win() {
             "x=[{'price': 4, 'count': 3}]; x=[{'price': 9, 'count': 2}]; x=[{'price': 5, 'count': 7}]",
         ),
         ("return x.count('z')", "x='zazzzz'; x='bzzzzzzz'; x='zzzzqzzzz'; x='azzzz'"),
+        (
+            "return x[0][0] + x[1][1] - x[0][1] if x[1][0] > 9 else 0",
+            "x=[(19, 3), (12, 9)]; x=[(8, 3), (15, 12)]; x=[(7, 1), (11, 30)]",
+        ),
         // The first lazy calls hang, in Python and in C.
         ("while x in (0, 1): pass\n    return x * x if x != 2 else 9 ** 9 ** 9", "x=-3; x=-5; x=-10; x=-100"),
     ] {
@@ -241,14 +284,15 @@ fn a_long_context_costs_only_the_induction() {
 
     scene.run("plain", "--writer openai --review off");
     assert_eq!(counts(&scene.path().join("plain"))["rejected_by_reason"]["context_too_long"], 1);
-    let samples = scene.run("all", "--writer openai --review off --task induction,deduction --min-mutation-score 0");
+    let samples =
+        scene.run("all", "--writer openai --review off --task induction,deduction --min-mutation-score 0 --names keep");
     assert_eq!(tasks_of_wrapper(samples), ["deduction"]);
 }
 
 #[test]
 fn a_model_writes_the_inputs_of_a_wrapper_whose_helper_is_shown() {
     let scene = writing(&format!("{FARE}\ndef price(zones, riders):\n    return fare(zones, riders)\n"), FARE_CALLS);
-    let samples = scene.run("out", "--task deduction");
+    let samples = scene.run("out", "--task deduction --names keep");
 
     let of_wrapper = samples.iter().find(|sample| sample.function_name == "price").expect("a question");
     assert_eq!(of_wrapper.provenance["prompt"], "write-inputs-questions");
@@ -265,6 +309,8 @@ fn tools_tell_the_tasks_apart() {
     let said = expect_exit(2, folder, "assemble run --task deduction,abduction --out out");
     assert!(said.contains("case2code run CORPUS --task deduction,abduction --out out"), "{said}");
     assert!(!folder.join("out").exists());
+    let said = expect_exit(2, folder, "assemble code.py --task abduction");
+    assert!(said.contains("case2code run CORPUS --task abduction"), "{said}");
     let said = printed(folder, "assemble run --task deduction,abduction --skip-filters no_question --out out");
     assert!(said.contains("No sandbox has tried lazy calls on 1 abductions"), "{said}");
     let samples = read_samples(&folder.join("out")).expect("samples");

@@ -80,6 +80,8 @@ fn every_command_accounts_for_every_attempt_of_a_model() {
     for at in [0, 1] {
         assert_eq!(result(folder.path(), &lines[at], &format!("out-{at}"))["old_answers"], 6);
     }
+    let report = fs::read_to_string(folder.path().join("out-1/report.html")).expect("a report");
+    assert!(report.contains("; 2 of the answers were cut off"), "{report}");
 }
 
 #[test]
@@ -142,7 +144,13 @@ fn a_summary_names_its_splits() {
     let one = result(folder.path(), &format!("eval --data both/validation {model}"), "one");
     assert_eq!(json!([one["split"], one["tasks"]]), json!(["validation", 1]));
     let two = result(folder.path(), &format!("eval --data both {model}"), "two");
-    assert_eq!((&two["split"], &two["by_split"]["validation"]), (&json!("train and validation"), &one["scored"]));
+    assert_eq!((&two["split"], &two["scored"]), (&json!("validation"), &one["scored"]));
+    assert_eq!(two["by_split"]["train"]["answers"], NAMES.len() - 1);
+    assert_eq!(two["training_attempts"]["unanswered"], 0);
+    let compared = command(folder.path(), "compare two two --json").output().expect("it starts").stdout;
+    assert_eq!(serde_json::from_slice::<Value>(&compared).expect("JSON")["paired"][0]["functions"], 1);
+    let limited = result(folder.path(), &format!("eval --data both --max-items 1 {model}"), "limited");
+    assert_eq!(limited["scored"], one["scored"]);
 }
 
 #[test]

@@ -119,7 +119,7 @@ fn an_answer_that_only_passes_the_tests_improves_its_sample() {
     let out = folder.join("solved");
     let after = read_samples(&out).expect("samples");
     let new = &after[0];
-    assert_eq!((&counts(&out)["passed"], &counts(&out)["exposed"]), (&json!(3), &json!(1)));
+    assert_eq!((&counts(&out)["passed"], &counts(&out)["exposed"]), (&json!(2), &json!(1)));
     assert!(new.examples.starts_with(&old.examples) && new.shown.starts_with(&old.shown));
     assert_eq!(
         (new.shown.len(), new.examples.len()),

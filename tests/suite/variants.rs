@@ -162,6 +162,21 @@ fn vary_never_repeats_a_variant_and_needs_no_model() {
 }
 
 #[test]
+fn only_vary_makes_abductions_of_variants_and_no_lazy_call_wins_them() {
+    let scene = scene();
+    let said = expect_exit(2, scene.path(), &scene.line("out", "--derive --variants 4 --task abduction"));
+    assert!(said.contains("case2code vary out --task abduction"), "{said}");
+
+    let samples = vary(&scene, "--n 8 --task abduction", "asked");
+    assert!(samples.iter().all(|sample| !assemble::questions::is_unchecked(sample)));
+    let answers = samples.iter().map(|sample| format!("{}\n", json!({ "id": sample.id, "completion": "?" })));
+    fs::write(scene.path().join("answers.jsonl"), answers.collect::<String>()).expect("a file");
+    expect_exit(0, scene.path(), "eval --data asked --completions answers.jsonl --out eval");
+    let summary = crate::standing::json(&scene.path().join("eval/summary.json"));
+    assert_eq!(summary["result"]["by_task"]["abduction"]["lazy"], 0.0);
+}
+
+#[test]
 fn bad_switches_get_one_repair_and_then_a_reason() {
     for (old, new, problem) in [
         ("if RESTOCK:", "if RESTOCK and stock > 99:", "fewer than 3 results in 100 calls of `generate`: RESTOCK"),

@@ -159,3 +159,37 @@ fn a_result_may_turn_negative_beyond_the_shown_values() {
     let samples = scene.run("out", "--writer openai --review off --mutants 0");
     assert!(samples[0].examples.iter().any(|call| call.output.as_deref().is_some_and(|it| it.starts_with('-'))));
 }
+
+#[test]
+fn an_answer_loses_that_ignores_an_option_or_lowercases_its_text() {
+    let code = "def ends(text, reverse=False):\n    words = sorted(text.split(), reverse=reverse)\n    \
+                return [word[0] + word[-1] for word in words]\n";
+    let generator = "def generate(rng):\n    words = 'red fox old mill tea time over hill big cat'.split()\n    \
+                     return dict(text=' '.join(rng.sample(words, rng.randint(1, 6))))\n\
+                     def generate_wide(rng):\n    \
+                     return dict(text=' '.join(rng.choices(['garden', 'noon', 'quiet', 'ivy', 'jump'], k=12)))\n";
+    let calls = ["red fox", "old mill tea", "time", "over hill big cat", "tea cat", "fox big", "mill red old"];
+    let calls = calls.map(|text| format!("dict(text='{text}')")).join(", ");
+    let scene = Scene::new(code, move |step, _| match step {
+        "inputs" => fenced(&format!("examples = [{calls}]\n")),
+        "review" => format!("verdict: keep\ndrop: none\n{}", fenced(generator)),
+        "attempt" => fenced(code),
+        _ => "verdict: keep\ndrop: none".into(),
+    });
+
+    let server = Server::start(&[]);
+    for review in ["on", "off"] {
+        let sample = scene.run(review, &format!("--writer openai --review {review}")).remove(0);
+        assert_eq!(sample.traits.generator.is_some(), review == "on");
+
+        let reward = |shortcut: &str| {
+            let completion = fenced(&code.replace("    words =", &format!("    {shortcut}\n    words =")));
+            server.verify(&json!(Sample { completion, ..sample.clone() }))["reward"].clone()
+        };
+        assert_eq!(["pass", "reverse = False", "text = text.lower()"].map(reward), [1.0, 0.0, 0.0], "{sample:?}");
+        // The prompt shows both, so the tests are fair.
+        let shown = Vec::from_iter(sample.shown.iter().map(|&at| sample.examples[at].input.as_str()));
+        assert!(shown.iter().any(|call| call.contains("reverse=True")), "{shown:?}");
+        assert!(shown.iter().any(|call| call.replace("True", "").replace("False", "").contains(char::is_uppercase)));
+    }
+}

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use queue::stage::{Stage, StageDecision, StageError};
 use records::{ExecutedFunction, GeneratedInputs, reason::StageName};
-use review::Widening;
+use review::{Lacking, Widening};
 use runtime::profile::Profile;
 use sandbox::Executor;
 
@@ -30,7 +30,7 @@ impl Stage for ExecuteFilter {
             decision => return Ok(decision),
         };
 
-        let mut widening = Widening::begin(&executed);
+        let mut widening = Widening::begin(&executed, Lacking::WideCallsAndContrasts);
         while let Some(step) = widening {
             let (inputs, extent) = step.job(&executed);
             let measured = self.executor.execute(&inputs, extent).await?.into_result().ok();

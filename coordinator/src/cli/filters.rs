@@ -228,6 +228,9 @@ impl AssembleArgs {
         let files = &self.files;
         let seed = self.seed.seed.unwrap_or(0);
         let assembler = Assembler::new(&self.assemble, seed)?.with_variants(variants::samples::of_record);
+        if self.assemble.wants_checked_abductions() {
+            return Err(reassemble::without_checked_abductions("run CORPUS", Path::new("OUT"), &self.assemble));
+        }
 
         let mut input = open_input(files.file.as_deref())?;
         let mut rejected_file = files.create_rejected()?;

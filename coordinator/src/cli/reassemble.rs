@@ -56,9 +56,9 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
     let settings = &settings.with_names_of_run(&json!(run.identity));
     let seed = seed.unwrap_or(run.identity.seed);
     // Building an assembler reports invalid settings before anything is written.
-    let assembler = new_assembler(settings, seed)?;
-    if assembler.wants_checked_abductions() && !has_task(&run.identity, Task::Abduction) {
-        return Err(without_checked_abductions(named, out, settings));
+    new_assembler(settings, seed)?;
+    if settings.wants_checked_abductions() {
+        ensure_checked_abductions(&run.identity, named, out, settings)?;
     }
     warn_of_dropped_settings(&run.identity, settings);
     note_missing_checks(&run.identity, settings);
@@ -121,12 +121,29 @@ pub fn without_stages(from: &Path) -> Failure {
     ))
 }
 
-fn without_checked_abductions(from: &Path, out: &Path, settings: &AssembleSettings) -> Failure {
+/// Fails unless the run in the folder `named` has tried the lazy calls of its abductions.
+fn ensure_checked_abductions(
+    run: &Identity,
+    named: &Path,
+    out: &Path,
+    settings: &AssembleSettings,
+) -> Result<(), Failure> {
+    if run.variants > 0 {
+        return Err(without_checked_abductions(&format!("vary {}", named.display()), out, settings));
+    }
+    let has_checked = AssembleSettings::from_identity(run.settings()).is_ok_and(|run| run.wants_checked_abductions());
+    if !has_checked || compat::run_settings::treats_all_tasks_alike(run) {
+        return Err(without_checked_abductions("run CORPUS", out, settings));
+    }
+    Ok(())
+}
+
+/// The failure for abductions that only the `command` can make.
+pub fn without_checked_abductions(command: &str, out: &Path, settings: &AssembleSettings) -> Failure {
     let tasks = Vec::from_iter(settings.task.iter().map(|task| task.as_str())).join(",");
     Failure::Usage(format!(
-        "the run in {} has not checked whether lazy calls win its abductions, and `assemble` has no sandbox for that. \
-         Run its corpus again, with its flags for the model:\n  case2code run CORPUS --task {tasks} --out {}",
-        from.display(),
+        "nothing has checked whether lazy calls win these abductions, and `assemble` has no sandbox for that. \
+         This command has one:\n  case2code {command} --task {tasks} --out {}",
         out.display()
     ))
 }
@@ -175,7 +192,7 @@ fn note_missing_checks(run: &Identity, settings: &AssembleSettings) {
             "the run was made for other tasks, so results with objects were not checked, and give no deductions"
         );
     }
-    if settings.task.iter().any(|task| task.is_question()) && compat::run_settings::treats_all_tasks_alike(run) {
+    if settings.task.contains(&Task::Deduction) && compat::run_settings::treats_all_tasks_alike(run) {
         print_note!("an older release has begun the run, so calls may lack the steps by which questions are chosen");
     }
 }

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use assemble::AssembleSettings;
+use assemble::{AssembleSettings, Task};
 use clap::Args;
 use collect::CollectSettings;
 use llm::batch_mode::BatchArgs;
@@ -108,6 +108,25 @@ impl RunArgs {
         if self.no_wait && !has_batches(&self.writer) {
             return Err(Failure::Usage("--no-wait needs --batch-dir or --batch".into()));
         }
+        Ok(())
+    }
+
+    /// Fails if the run would pay for variants whose abductions it cannot check. A run that `has_begun` may finish its
+    /// other tasks.
+    pub(super) fn check_abductions(&self, has_begun: bool) -> Result<(), Failure> {
+        if self.shared.variants == 0 || !self.assemble.wants_checked_abductions() {
+            return Ok(());
+        }
+
+        let problem = format!(
+            "--variants: a run makes no abductions, because it cannot check whether lazy calls win them. After a run with \
+             other tasks, this command makes them:\n  case2code vary {} --task abduction --out ABDUCTIONS",
+            self.out.display()
+        );
+        if !has_begun || self.assemble.task == [Task::Abduction] {
+            return Err(Failure::Usage(problem));
+        }
+        tracing::warn!("{problem}");
         Ok(())
     }
 

@@ -82,6 +82,9 @@ impl RunArgs {
     }
 
     async fn print_estimate(self, context: &Context) -> Result<(), Failure> {
+        let has_begun = false;
+        self.check_abductions(has_begun)?;
+
         let sharding = Sharding::of(&self.shared.identity(None)?);
         let keeps_stages = !self.no_stages;
         let forecast =
@@ -118,6 +121,7 @@ impl RunArgs {
         }
 
         let earlier = earlier.or_else(|| self.retry.as_ref().map(|retry| retry.identity.clone()));
+        self.check_abductions(earlier.is_some())?;
         if !earlier.is_some_and(|run| compat::run_settings::treats_all_tasks_alike(&run)) {
             self.fit_to_tasks();
         }

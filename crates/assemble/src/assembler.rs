@@ -88,11 +88,6 @@ impl Assembler {
         self.question_tasks().next().is_some()
     }
 
-    /// Whether the run makes abductions that no lazy call may win. Only a sandbox can check that.
-    pub fn wants_checked_abductions(&self) -> bool {
-        self.settings.task.contains(&Task::Abduction) && self.is_strict() && !self.skips(Reason::NoQuestion)
-    }
-
     pub(crate) fn question_tasks(&self) -> impl Iterator<Item = Task> {
         self.settings.task.iter().copied().filter(|task| task.is_question())
     }

@@ -64,7 +64,10 @@ fn questions(executed: &ExecutedFunction, assembler: &Assembler) -> Result<Vec<S
     let is_rewritten = false;
     let traits = Traits { episodes_only: false, ..traits_of(executed, is_rewritten) };
     for sample in &mut samples {
-        sample.traits = Traits { masked: sample.traits.masked, ..traits.clone() };
+        let Traits { masked, original_code, .. } = std::mem::take(&mut sample.traits);
+        // The generator needs the names of the original code.
+        let generator = if original_code.is_some() { None } else { traits.generator.clone() };
+        sample.traits = Traits { masked, original_code, generator, ..traits.clone() };
     }
     Ok(samples)
 }

@@ -92,13 +92,14 @@ pub enum AnswerForm {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum Names {
-    /// Like mask if the reviewer says that the name gives the answer away or misleads, and otherwise like keep
+    /// Like mask for deductions and abductions that show no docstrings or comments, and for an induction if the reviewer
+    /// says that the name gives the answer away or misleads. Otherwise like keep
     #[default]
     Auto,
     /// The function's own name
     Keep,
-    /// A name without meaning, such as `func`. A function keeps its own name if replacing it could change what the
-    /// program does
+    /// A name without meaning, such as `func`. Deductions and abductions also mask the names of variables and helpers.
+    /// A name stays if replacing it could change what the program does
     Mask,
 }
 
@@ -268,6 +269,12 @@ impl AssembleSettings {
             Profile::Reference => AnswerForm::Source,
         };
         self.answer.unwrap_or(default)
+    }
+
+    /// Whether the run makes abductions that no lazy call may win. Only a sandbox can check that.
+    pub fn wants_checked_abductions(&self) -> bool {
+        let skips_check = self.skip_filters.iter().any(|rule| rule == Reason::NoQuestion.as_str());
+        self.task.contains(&Task::Abduction) && self.profile == Profile::Strict && !skips_check
     }
 
     /// Returns a copy with the text of `--wording` in place of its path, so that another machine can use it.

@@ -3,12 +3,12 @@
 use std::io::{self, BufRead, Read as _, Write};
 
 use anyhow::Context as _;
-use assemble::{Assembler, questions::is_unchecked};
+use assemble::Assembler;
 use records::{ExecutedFunction, FilterCounts, ItemOutcome, Rejection, read_record};
 use runtime::{error::Failure, parallel};
 
 use crate::{
-    output::{Layout, rows::add_line, warnings},
+    output::{Layout, rows::add_line},
     published_rows,
     shard::assemble_or_reject,
 };
@@ -27,7 +27,6 @@ struct LineChunk {
 #[derive(Default)]
 struct AssembledChunk {
     counts: FilterCounts,
-    unchecked_abductions: u64,
     samples: Vec<u8>,
     rejections: Vec<u8>,
 }
@@ -44,7 +43,6 @@ pub fn run_filter(
     mut rejected: Option<&mut dyn Write>,
 ) -> Result<FilterCounts, Failure> {
     let mut counts = FilterCounts::default();
-    let mut unchecked_abductions = 0;
     let mut next_line = 1;
 
     let read = || read_chunk(input, &mut next_line).transpose();
@@ -56,7 +54,6 @@ pub fn run_filter(
         let assembled = assembled?;
         counts.passed += assembled.counts.passed;
         counts.rejected += assembled.counts.rejected;
-        unchecked_abductions += assembled.unchecked_abductions;
         if let Some(rejected) = &mut rejected {
             rejected.write_all(&assembled.rejections).context("writing rejections")?;
         }
@@ -67,10 +64,6 @@ pub fn run_filter(
     output.flush().context("writing samples")?;
     if let Some(rejected) = &mut rejected {
         rejected.flush().context("writing rejections")?;
-    }
-
-    if let Some(warning) = warnings::unchecked_abductions(unchecked_abductions) {
-        tracing::warn!("{warning}");
     }
     Ok(counts)
 }
@@ -103,7 +96,6 @@ fn assemble_chunk(chunk: &LineChunk, source: &str, assembler: &Assembler) -> any
             Ok(samples) => {
                 assembled.counts.passed += 1;
                 for sample in &samples {
-                    assembled.unchecked_abductions += u64::from(is_unchecked(sample));
                     add_line(sample, layout, &mut assembled.samples)?;
                 }
             }

@@ -136,7 +136,11 @@ impl EvalCommand<'_> {
 
     /// Returns the samples or episodes, and the name of the split of each.
     fn read_tasks(&self) -> Result<(Vec<Sample>, Vec<&'static str>), Failure> {
-        let dataset = Dataset::open(self.data)?;
+        let mut dataset = Dataset::open(self.data)?;
+        // A limit must not leave out the split that gives the score.
+        if self.max_items.is_some_and(|limit| dataset.ids().nth(limit.get()).is_some()) {
+            dataset.files.sort_by_key(|file| !file.is_for_validation);
+        }
         let data = self.data.display();
 
         let mut tasks = Vec::new();
@@ -164,16 +168,16 @@ impl EvalCommand<'_> {
         }
         // The samples come split by split, so the first and the last differ if there are two splits.
         if splits.first() != splits.last() {
-            self.warn_of_mixed_splits(&dataset);
+            self.note_mixed_splits(&dataset);
         }
         Ok((tasks, splits))
     }
 
-    fn warn_of_mixed_splits(&self, dataset: &Dataset) {
+    fn note_mixed_splits(&self, dataset: &Dataset) {
         let data = self.data.display();
         let advice =
             if dataset.is_whole_folder { format!("; --data {data}/validation leaves them out") } else { String::new() };
-        tracing::warn!("training samples are scored together with the validation samples{advice}");
+        runtime::print_note!("the score is that of the validation split. The training samples get their own{advice}");
     }
 
     /// Opens the file of `--completions`, or else connects to the model. Also returns the number of answers to each task.

@@ -36,9 +36,9 @@ impl Finding {
         Self::of(verdict, Difference { failure: failure.unwrap_or_default(), ..Difference::default() })
     }
 
-    /// Whether the answer earns the reward 1.
+    /// Whether the answer passes the tests, and no fresh call has proved it wrong.
     pub fn passes(&self) -> bool {
-        matches!(self.verdict, AnswerQuality::Right | AnswerQuality::Unknown | AnswerQuality::Exposed)
+        matches!(self.verdict, AnswerQuality::Right | AnswerQuality::Unknown)
     }
 
     /// Whether the answer fits the prompt, but not the function.

@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, fmt::Display, path::Path};
 
+use dataset::input::split_name;
 use runtime::error::Failure;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -45,12 +46,14 @@ pub type Verdicts = Vec<(&'static str, Option<bool>)>;
 
 /// Reads the verdicts in a folder, by the id of the task and the index of the answer.
 ///
-/// A row about a sample or an episode names its `player`, which is a model or a baseline. Only those of `model` are read.
+/// A row about a sample or an episode names its `player`, which is a model or a baseline. Only those of `model` are read,
+/// and only those of the validation split if there are any.
 pub fn read(folder: &Path, model: &Value) -> Result<BTreeMap<(String, usize), Verdicts>, Failure> {
     let path = folder.join(FILE);
     let invalid = |error: &dyn Display| Failure::Usage(format!("{}: {error}", path.display()));
 
     let mut all = BTreeMap::new();
+    let mut of_validation = BTreeMap::new();
     for line in std::fs::read_to_string(&path).map_err(|error| invalid(&error))?.lines() {
         let row: Value = serde_json::from_str(line).map_err(|error| invalid(&error))?;
         if row.get("player").is_none() {
@@ -61,11 +64,12 @@ pub fn read(folder: &Path, model: &Value) -> Result<BTreeMap<(String, usize), Ve
             let id = row["id"].as_str().ok_or_else(|| invalid(&"a row has no `id`"))?;
             // The rows of a task are in the order of their indices, so the index is the number of the task's rows that
             // were read before.
+            let all = if row["split"] == split_name(true) { &mut of_validation } else { &mut all };
             let index = all.range((id.to_owned(), 0)..=(id.to_owned(), usize::MAX)).count();
             all.insert((id.to_owned(), index), vec![(REWARD, row["reward"].as_f64().map(|reward| reward == 1.0))]);
         }
     }
-    Ok(all)
+    Ok(if of_validation.is_empty() { all } else { of_validation })
 }
 
 /// Returns all kinds of verdicts in a row about an item of a test set. `verdict` was read from the same row.

@@ -38,7 +38,7 @@ mod written;
 
 pub use heuristics::{first_inputs, has_evident_domain};
 pub use inference::{Parameter, Type, imports_for_inputs, parameter_types, takes_records};
-pub use input::Input;
+pub use input::{Input, number};
 pub use texts::TextType;
 pub use values::random_arguments;
 pub use variations::Variations;

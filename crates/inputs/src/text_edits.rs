@@ -69,7 +69,7 @@ fn is_number(token: &str) -> bool {
     token.starts_with(char::is_numeric)
 }
 
-fn capitalized(word: &str) -> String {
+pub(crate) fn capitalized(word: &str) -> String {
     word.chars().take(1).flat_map(char::to_uppercase).chain(word.chars().skip(1)).collect()
 }
 

@@ -15,6 +15,7 @@ mod imports;
 mod inner_literals;
 mod input_imports;
 mod layout;
+mod masked_names;
 mod names;
 mod parameters;
 mod readable;
@@ -36,6 +37,7 @@ pub use layout::without_loose_texts;
 pub use layout::{
     for_reviewer, for_rewriting, tidy, without_redefinitions, without_statements_of, without_unused_imports,
 };
+pub use masked_names::masked_names;
 pub use names::unshadowed;
 pub use parameters::{Renames, with_masked_parameters};
 pub use readable::{readable_imports, with_imports};

@@ -3,7 +3,7 @@
 use python::{
     Module,
     editing::{Replacement, edited},
-    syntax::{Nodes, function, name_tokens, variable},
+    syntax::{Nodes, function, last_name, name_tokens, variable},
     with_module,
 };
 use ruff_python_ast::{self as ast, Expr, Stmt, StmtFunctionDef};
@@ -11,9 +11,9 @@ use ruff_text_size::{Ranged, TextRange};
 
 use super::names::all_names;
 
-/// The old and the new name of each parameter.
+/// Old names, each with its new one.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Renames(Vec<(String, String)>);
+pub struct Renames(pub(super) Vec<(String, String)>);
 
 impl Renames {
     /// Gives the parameters the names `arg1`, `arg2` and so on.
@@ -28,8 +28,13 @@ impl Renames {
         self.0.iter()
     }
 
-    fn new_name(&self, old: &str) -> Option<String> {
+    pub(super) fn new_name(&self, old: &str) -> Option<String> {
         self.pairs().find(|(name, _)| name == old).map(|(_, new)| new.clone())
+    }
+
+    /// Returns the new name, or `name` itself if it stays.
+    pub fn apply(&self, name: &str) -> String {
+        self.new_name(name).unwrap_or_else(|| name.to_owned())
     }
 
     /// Returns the edits that rename the keywords of a call.
@@ -86,7 +91,9 @@ fn mask(module: &Module, name: &str) -> Option<(String, Renames)> {
 
     let taken = all_names(module);
     let has_taken_name = renames.pairs().any(|(old, new)| old != new && taken.contains(new));
-    if has_taken_name || depends_on_names(&body) {
+    // In a class, the name of a variable can become that of an attribute.
+    let defines_class = body.statements.iter().copied().any(Stmt::is_class_def_stmt);
+    if has_taken_name || defines_class || reads_own_names(&body) {
         return None;
     }
 
@@ -130,17 +137,21 @@ fn calls_masked_function(call: &ast::ExprCall, def: &StmtFunctionDef, body: &Nod
     def.range().contains_range(call.range()) && inner_functions.any(|inner| inner.name.as_str() == callee)
 }
 
-/// Whether renaming a variable might change what the body does. A variable's name can become a string, as in
-/// `f'{year=}'` and `locals()`. If the body defines a class, the name can also become an attribute.
-fn depends_on_names(body: &Nodes) -> bool {
+/// Whether the name of a variable can become a string, as in `f'{year=}'`, `locals()` and `step.__name__`.
+pub(super) fn reads_own_names(code: &Nodes) -> bool {
     let shows_names = |expression: &&Expr| match expression {
         Expr::FString(f_string) => {
             let mut interpolations = f_string.value.elements().filter_map(|element| element.as_interpolation());
             interpolations.any(|interpolation| interpolation.debug_text.is_some())
         }
-        other => matches!(variable(other), Some("locals" | "vars" | "dir" | "eval" | "exec")),
+        // `type(x).__name__` and `x.__class__.__name__` are the names of classes.
+        Expr::Attribute(ast::ExprAttribute { value, attr, .. }) => {
+            let may_be_function = !matches!(last_name(value), "type" | "__class__");
+            may_be_function && matches!(attr.as_str(), "__name__" | "__qualname__" | "__code__")
+        }
+        other => matches!(variable(other), Some("locals" | "globals" | "vars" | "dir" | "eval" | "exec" | "inspect")),
     };
-    body.expressions.iter().any(shows_names) || body.statements.iter().copied().any(Stmt::is_class_def_stmt)
+    code.expressions.iter().any(shows_names)
 }
 
 #[cfg(test)]

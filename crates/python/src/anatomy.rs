@@ -19,6 +19,8 @@ pub struct CoveragePoint {
     pub unless: Option<CodeSpan>,
     /// Whether the point is a statement that only raises an exception, writes a message, or does nothing.
     pub is_guard: bool,
+    /// The number of loops around the point.
+    pub loops: usize,
 }
 
 /// A simple statement, or the header of a compound one.
@@ -71,11 +73,13 @@ struct PointFinder<'m, 'a> {
     points: CoveragePoints,
     /// The bytes of the most recent block that starts on the line of its header.
     last_inline_block: Range<u32>,
+    /// The number of loops around the current statement.
+    loops: usize,
 }
 
 impl<'m, 'a> PointFinder<'m, 'a> {
     fn new(module: &'m Module<'a>, first_line: u32) -> Self {
-        Self { module, first_line, points: CoveragePoints::default(), last_inline_block: 0..0 }
+        Self { module, first_line, points: CoveragePoints::default(), last_inline_block: 0..0, loops: 0 }
     }
 
     fn add_body(&mut self, statements: &[Stmt]) {
@@ -88,13 +92,20 @@ impl<'m, 'a> PointFinder<'m, 'a> {
         let header = self.header(statement);
         if is_executable(statement) {
             let is_guard = self.is_guard(statement);
-            self.points.statements.push(CoveragePoint { code: header.clone(), unless: None, is_guard });
+            self.points.statements.push(CoveragePoint {
+                code: header.clone(),
+                unless: None,
+                is_guard,
+                loops: self.loops,
+            });
         }
 
         match statement {
             Stmt::If(if_statement) => self.add_if(if_statement),
             Stmt::For(ast::StmtFor { body, orelse, .. }) | Stmt::While(ast::StmtWhile { body, orelse, .. }) => {
+                self.loops += 1;
                 self.add_branches(header, body, Branches::EnterAndSkip);
+                self.loops -= 1;
                 self.add_body(orelse);
             }
             Stmt::Try(try_statement) => self.add_try(try_statement),
@@ -146,9 +157,10 @@ impl<'m, 'a> PointFinder<'m, 'a> {
 
         if let Some(first_statement) = body.iter().find(|statement| is_executable(statement)) {
             let entry = self.header(first_statement);
-            self.points.branches.push(CoveragePoint { code: entry.clone(), unless: None, is_guard: false });
+            let branch = |code, unless| CoveragePoint { code, unless, is_guard: false, loops: self.loops };
+            self.points.branches.push(branch(entry.clone(), None));
             if branches == Branches::EnterAndSkip {
-                self.points.branches.push(CoveragePoint { code: header, unless: Some(entry), is_guard: false });
+                self.points.branches.push(branch(header, Some(entry)));
             }
         }
 

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, ops::Range};
 
 use ruff_python_ast::{
     self as ast, CmpOp, Expr, Stmt,
-    token::TokenKind,
+    token::{Token, TokenKind},
     visitor::{self, Visitor},
 };
 use ruff_text_size::{Ranged, TextRange};
@@ -255,9 +255,14 @@ pub struct NameToken<'a> {
 /// Returns the names in a range of the source, except those of attributes.
 pub fn name_tokens<'a>(module: &Module<'a>, range: TextRange) -> Vec<NameToken<'a>> {
     let source = module.source;
+    let follows_dot = |token: &Token| {
+        let previous = module.tokens.before(token.start()).iter().rfind(|earlier| !earlier.kind().is_trivia());
+        previous.is_some_and(|previous| previous.kind() == TokenKind::Dot)
+    };
+
     let names = module.tokens.in_range(range).iter().filter(|token| token.kind() == TokenKind::Identifier);
     names
-        .filter(|token| !source[..token.start().to_usize()].ends_with('.'))
+        .filter(|token| !follows_dot(token))
         .map(|token| NameToken { name: &source[token.range()], range: token.range() })
         .collect()
 }

@@ -72,7 +72,8 @@ pub enum Mark {
     Dropped,
     /// The blind reader has seen the call, so the prompt goes on showing it.
     Shown,
-    /// The prompt must show the call, because it answers a question of the reader or contradicts the blind attempt.
+    /// The prompt must show the call, because it answers a question of the reader, contradicts the blind attempt, or
+    /// varies what no other call does.
     Needed,
     /// The call is a test, because it resembles a call that is marked as `Needed`.
     Test,

@@ -88,6 +88,11 @@ impl Sample {
         self.published.get("max_calls").is_some_and(|calls| !calls.is_null())
     }
 
+    /// The name that the function had before it was masked.
+    pub fn source_name(&self) -> &str {
+        self.provenance.get("source_name").and_then(|name| name.as_str()).unwrap_or(&self.function_name)
+    }
+
     /// The id of the function.
     pub fn function_id(&self) -> &str {
         Self::function_id_of(&self.id)
@@ -227,9 +232,10 @@ pub struct Traits {
     pub rules: Option<u32>,
     /// Whether a reviewer has mended a bug in the function.
     pub mended: bool,
-    /// For a collected function that was mended, the program with the bug.
+    /// For a collected function that was mended, the program with the bug. For another question with masked variables, the
+    /// program with their names.
     pub original_code: Option<String>,
-    /// Whether the function has a name without meaning in place of its own.
+    /// Whether the function or its variables have names without meaning in place of their own.
     pub masked: bool,
     /// The judgements of a trusted model that the function has passed.
     pub judgements: Judgements,

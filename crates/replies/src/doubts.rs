@@ -12,9 +12,14 @@ pub(super) fn last_clause(tokens: &[Token]) -> &[Token] {
     tokens.rsplit(|token| token.is(CLAUSE_STARTS)).next().unwrap_or_default()
 }
 
-/// Whether a clause begins with a condition or a guess.
+/// Whether a clause begins with a condition or a guess. After a comma, "or" may only end a list.
 pub(super) fn is_conditional(tokens: &[Token]) -> bool {
-    tokens.split(|token| token.is(CLAUSE_STARTS)).any(|clause| clause.first().is_some_and(|first| first.is(DOUBTING)))
+    let clauses = Vec::from_iter(tokens.split(|token| token.is(CLAUSE_STARTS)));
+    let doubts = |(position, clause): (usize, &&[Token])| {
+        let is_in_middle = position > 0 && position + 1 < clauses.len();
+        clause.first().is_some_and(|first| first.is(DOUBTING) && !(is_in_middle && first.is("or")))
+    };
+    clauses.iter().enumerate().any(doubts)
 }
 
 /// Whether the tokens say "that is wrong", "this does not work" or the like.

@@ -16,12 +16,12 @@ use super::{
 };
 
 /// These words may stand between a subject and its verb.
-const AUXILIARIES: &str =
-    "will would should must does do not doesn't won't then finally thus therefore simply just now immediately still";
+const AUXILIARIES: &str = "will would should must does do not doesn't won't then finally thus therefore simply just now immediately still \
+     always ultimately";
 /// These words stand for the function before "returns".
 const SUBJECTS: &str = "it function call code program and";
 /// A value follows one of these.
-const LINKS: &str = "is are be equals becomes gives yields produces : = == -> => → #";
+const LINKS: &str = "is are be equals becomes remains gives yields produces : = == -> => → #";
 /// With one of these words, a sentence is about what comes out.
 const OUTCOMES: &str = "result results resulting output return returns returned returning final";
 /// With these words, a sentence may speak of other inputs than the asked ones.
@@ -29,12 +29,11 @@ const QUALIFIERS: &str = "for with when";
 /// A value after one of these words is only a part of the result, as in "the length of 'abc'".
 const PREPOSITIONS: &str = "of in by with from to at for on than and or if as after before plus minus times containing";
 /// A complete value may be followed by these words.
-const AFTER_VALUE: &str =
-    ", ; : # because since as for when which with without after and given due so unchanged itself instead";
+const AFTER_VALUE: &str = ", ; : # because since as for when which with without after and given due so unchanged itself instead where immediately";
 
-/// The words for empty values, as in "an empty list".
-const EMPTY_VALUES: [(&str, &str); 5] =
-    [("string", "''"), ("list", "[]"), ("dict dictionary", "{}"), ("tuple", "()"), ("set", "set()")];
+/// The words for each type, with its empty value.
+const TYPES: [(&str, &str); 5] =
+    [("string", "''"), ("list array", "[]"), ("dict dictionary", "{}"), ("tuple", "()"), ("set", "set()")];
 
 /// The call that a deduction asks about.
 pub struct AskedCall<'a> {
@@ -217,14 +216,15 @@ impl ResultReader<'_> {
             && article.is("an the")
             && empty.is("empty")
             && rest.first().is_none_or(|next| !next.is_term())
-            && let Some((_, source)) = EMPTY_VALUES.iter().find(|(nouns, _)| noun.is(nouns))
+            && let Some((_, source)) = TYPES.iter().find(|(nouns, _)| noun.is(nouns))
         {
             return Some(Found { answer: self.whole(source)?, rest });
         }
 
         if tokens.first()?.is("the a an") {
             let is_noun = |it: &&Token| !it.is_term() && !it.is_sign() && !it.is(PREPOSITIONS) && !it.is(LINKS);
-            tokens = skipping(&tokens[tokens.iter().take_while(is_noun).count()..], ", :");
+            let (nouns, after_nouns) = tokens.split_at(tokens.iter().take_while(is_noun).count());
+            tokens = skipping(whole_collection(nouns, after_nouns).unwrap_or(after_nouns), ", :");
         }
         self.end_of_equation(tokens)
     }
@@ -291,6 +291,18 @@ impl ResultReader<'_> {
         };
         value(&with_types_of(result, &expected).source(), self.0.names)
     }
+}
+
+/// Skips "of numbers" in "a list of numbers [1, 2]". The value must have the type that the `nouns` name, because otherwise
+/// it is only an item.
+fn whole_collection<'t>(nouns: &[Token], after_nouns: &'t [Token]) -> Option<&'t [Token]> {
+    let (_, empty) = TYPES[1..].iter().find(|(names, _)| nouns.iter().any(|noun| noun.is(names)))?;
+    let (link, words) = after_nouns.split_first()?;
+    let value =
+        words.iter().position(|word| word.is_term() || word.is_sign() || word.is(PREPOSITIONS) || word.is(LINKS))?;
+
+    let has_type = words[value].text.starts_with(&empty[..1]);
+    (link.is("of with containing") && has_type).then_some(&words[value..])
 }
 
 /// Counts how often the field `output` can be followed from a value. That is twice for `{"output": {"output": 3}}`.

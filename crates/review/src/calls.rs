@@ -185,7 +185,7 @@ impl InvalidCallQuota {
 
 /// If no generator has given ordinary calls, lets the further calls become tests. If the prompt had to show
 /// them all, too few tests might be left. The calls that the blind reader, a model that sees only the prompt, has
-/// asked about must still be shown.
+/// asked about must still be shown, and so must the contrasts.
 pub fn free_added_calls_for_tests(executed: &mut ExecutedFunction) {
     let has_generated_tests =
         in_use(executed).any(|call| call.origin == Some(Origin::Generator) && call.mark != Some(Mark::Wide));
@@ -194,7 +194,7 @@ pub fn free_added_calls_for_tests(executed: &mut ExecutedFunction) {
     }
 
     for call in &mut executed.executions {
-        if call.mark == Some(Mark::Needed) && call.origin != Some(Origin::Question) {
+        if call.mark == Some(Mark::Needed) && !matches!(call.origin, Some(Origin::Question | Origin::Search)) {
             call.mark = None;
         }
     }

@@ -49,4 +49,4 @@ pub mod writing;
 pub use derive::Collect;
 pub use machine::{Machine, extent_for};
 pub use step::{Event, ModelStep, Phase, Record, SandboxStep, Step};
-pub use widening::Widening;
+pub use widening::{Lacking, Widening};

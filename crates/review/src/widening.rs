@@ -1,9 +1,11 @@
-//! Gives wide tests to a function without a generator, so that an answer fails if it is right only for values like the
-//! shown ones. It needs no model.
+//! Adds calls that fail an answer which is right only for values like the known ones. It needs no model.
 //!
 //! Heuristics push the known calls beyond their values (`inputs::wide::pushes`). A first job runs each push beside its
 //! narrowed twin, and keeps those whose results differ. A second job runs these with the mutants. A test that kills a
 //! mutant which no shown example kills would ask for something that the prompt hides, so `assemble` leaves it out.
+//!
+//! The same jobs try the contrasts (`inputs::wide::contrasts`), which vary an option or the case of a text. No reader
+//! could guess their results, so the prompt has to show one.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,40 +27,60 @@ const TESTS_PER_DIRECTION: usize = 4;
 /// A function gets at most this many wide tests.
 const MAX_TESTS: usize = 24;
 
+/// If this many known calls fail a shortcut, the sample is taken to have one of them.
+const ENOUGH_CONTRASTS: usize = 3;
+
+/// Which calls a function lacks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lacking {
+    /// Its generator makes the wide calls.
+    Contrasts,
+    /// It has no generator, or a narrow one.
+    WideCallsAndContrasts,
+}
+
 /// A widening that waits for the result of a job.
 #[derive(Clone, Debug)]
 pub struct Widening {
     /// The calls of the job.
     batch: CallBatch,
-    /// The pushes that the job tries. Their `parent` is the index of an execution. It is empty in the second job.
+    /// What the first job tries. `None` in the second one.
+    trials: Option<Trials>,
+}
+
+/// The calls with twins. Their `parent` is the index of an execution.
+#[derive(Clone, Debug)]
+struct Trials {
     pushes: Vec<Push>,
+    contrasts: Vec<Push>,
 }
 
 impl Widening {
-    /// Returns the first step, or `None` if no call can be pushed.
-    pub fn begin(executed: &ExecutedFunction) -> Option<Self> {
-        let returns = |index: &usize| returned_value(&executed.executions[*index]).is_some();
-        let parents: Vec<usize> = executed.used_indices().into_iter().filter(returns).collect();
-        let known: Vec<&Call> = parents.iter().map(|&index| &executed.executions[index].arguments).collect();
+    /// Returns the first step, or `None` if there is no call to try.
+    pub fn begin(executed: &ExecutedFunction, lacking: Lacking) -> Option<Self> {
+        let function = &executed.function;
+        let generator = executed.review.as_ref().and_then(|review| review.generator.as_deref());
+        let inputs = generator.and_then(wide::inputs_sentence).unwrap_or_default();
 
-        let mut pushes = wide::pushes(&executed.function, &known);
-        for push in &mut pushes {
-            push.parent = parents[push.parent];
-        }
+        let pushes = match lacking {
+            Lacking::Contrasts => Vec::new(),
+            Lacking::WideCallsAndContrasts => made_from(executed, |_| true, |known| wide::pushes(function, known)),
+        };
+        let may_be_shown = |call: &Execution| call.mark != Some(Mark::Wide);
+        let contrasts = made_from(executed, may_be_shown, |known| wide::contrasts(function, known, &inputs));
 
-        let pairs = pushes.iter().flat_map(|push| [push.wide.clone(), push.narrowed.clone()]).collect();
-        Self::of(pairs, pushes)
+        let pairs = pushes.iter().chain(&contrasts).flat_map(|push| [&push.wide, &push.narrowed]);
+        let calls = pairs.map(|call| new_call(call, Mark::Wide)).collect();
+        Self::of(calls, Some(Trials { pushes, contrasts }))
     }
 
-    fn of(calls: Vec<Call>, pushes: Vec<Push>) -> Option<Self> {
-        let as_wide = |arguments| NewCall { arguments, origin: Origin::Search, mark: Some(Mark::Wide) };
-        let batch = CallBatch { known: Vec::new(), new: calls.into_iter().map(as_wide).collect() };
-        (!batch.new.is_empty()).then_some(Self { batch, pushes })
+    fn of(new: Vec<NewCall>, trials: Option<Trials>) -> Option<Self> {
+        (!new.is_empty()).then_some(Self { batch: CallBatch { known: Vec::new(), new }, trials })
     }
 
     /// The job to run.
     pub fn job(&self, executed: &ExecutedFunction) -> (Box<GeneratedInputs>, Extent) {
-        let extent = if self.pushes.is_empty() { Extent::Affordable } else { Extent::Calls };
+        let extent = if self.trials.is_none() { Extent::Affordable } else { Extent::Calls };
         (self.batch.inputs(executed, &executed.function), extent)
     }
 
@@ -66,8 +88,11 @@ impl Widening {
     /// record has all the tests that it gets.
     pub fn next(self, executed: &mut ExecutedFunction, measured: Option<ExecutedFunction>) -> Option<Self> {
         let measured = measured?;
-        if !self.pushes.is_empty() {
-            return Self::of(telling_calls(&self.pushes, &measured.executions, executed), Vec::new());
+        if let Some(Trials { pushes, contrasts }) = &self.trials {
+            let (of_pushes, of_contrasts) = measured.executions.split_at_checked(2 * pushes.len())?;
+            let mut calls = wide_tests(&telling_calls(pushes, of_pushes, executed));
+            calls.extend(needed_contrasts(&telling_calls(contrasts, of_contrasts, executed), executed));
+            return Self::of(calls, None);
         }
 
         // A call that heuristics have made may be invalid, so it must not make the function count as unstable.
@@ -80,22 +105,59 @@ impl Widening {
     }
 }
 
-/// Chooses the pushes whose results differ from those of their twins. `results` has two entries for each push.
-fn telling_calls(pushes: &[Push], results: &[Execution], executed: &ExecutedFunction) -> Vec<Call> {
-    let mut by_group: BTreeMap<usize, Vec<(usize, &Call)>> = BTreeMap::new();
+fn new_call(arguments: &Call, mark: Mark) -> NewCall {
+    NewCall { arguments: arguments.clone(), origin: Origin::Search, mark: Some(mark) }
+}
+
+/// Gives `make` the wanted calls that are in use and return a value. Turns each `parent` into the index of an execution.
+fn made_from(
+    executed: &ExecutedFunction,
+    is_wanted: impl Fn(&Execution) -> bool,
+    make: impl FnOnce(&[&Call]) -> Vec<Push>,
+) -> Vec<Push> {
+    let mut parents = executed.used_indices();
+    parents.retain(|&index| is_wanted(&executed.executions[index]));
+    parents.retain(|&index| returned_value(&executed.executions[index]).is_some());
+
+    let known = Vec::from_iter(parents.iter().map(|&index| &executed.executions[index].arguments));
+    make(&known).into_iter().map(|push| Push { parent: parents[push.parent], ..push }).collect()
+}
+
+/// Returns for each group the pushes whose results differ from those of their twins, the most likely to be fair first.
+/// `results` has two entries for each push.
+fn telling_calls<'a>(pushes: &'a [Push], results: &[Execution], executed: &ExecutedFunction) -> Vec<Vec<&'a Push>> {
+    let mut by_group: BTreeMap<usize, Vec<(usize, &Push)>> = BTreeMap::new();
     for (push, [wide, narrowed]) in pushes.iter().zip(results.as_chunks().0) {
         if returned_value(wide).is_some() && wide.outcome != narrowed.outcome {
             let novelty = count_novelties(wide, &executed.executions[push.parent]);
-            by_group.entry(push.group).or_default().push((novelty, &push.wide));
+            by_group.entry(push.group).or_default().push((novelty, push));
         }
     }
-    for group in by_group.values_mut() {
-        group.sort_by_key(|(novelty, _)| *novelty);
-    }
 
-    // The groups take turns, so that each has a test before any has a second one.
-    let turn = |position| by_group.values().filter_map(move |group| group.get(position));
-    (0..TESTS_PER_DIRECTION).flat_map(turn).take(MAX_TESTS).map(|(_, call)| (*call).clone()).collect()
+    let by_novelty = |mut group: Vec<(usize, &'a Push)>| {
+        group.sort_by_key(|(novelty, _)| *novelty);
+        group.into_iter().map(|(_, push)| push).collect()
+    };
+    by_group.into_values().map(by_novelty).collect()
+}
+
+/// The groups take turns, so that each has a test before any has a second one.
+fn wide_tests(groups: &[Vec<&Push>]) -> Vec<NewCall> {
+    let turn = |position| groups.iter().filter_map(move |group| group.get(position));
+    (0..TESTS_PER_DIRECTION).flat_map(turn).take(MAX_TESTS).map(|push| new_call(&push.wide, Mark::Wide)).collect()
+}
+
+/// Gives each shortcut that too few known calls fail one call for the prompt, and one for the tests.
+fn needed_contrasts(groups: &[Vec<&Push>], executed: &ExecutedFunction) -> Vec<NewCall> {
+    let mut calls = Vec::new();
+    for group in groups {
+        let is_known = |contrast: &&Push| contrast.wide == executed.executions[contrast.parent].arguments;
+        let (known, new): (Vec<&Push>, Vec<&Push>) = group.iter().copied().partition(is_known);
+        if known.len() < ENOUGH_CONTRASTS {
+            calls.extend(new.iter().zip([Mark::Needed, Mark::Test]).map(|(it, mark)| new_call(&it.wide, mark)));
+        }
+    }
+    calls
 }
 
 /// Counts what a pushed call has that its parent lacks: special cases, and another path. With fewer of these, it is more

@@ -55,7 +55,9 @@ fn with_task(key: u64, sample: &Sample) -> u64 {
 }
 
 fn id_and_code_hash(sample: &Sample) -> u64 {
-    // The hash leaves out the function's name, which may be masked, and the `@2` that a merge adds to an id.
-    let code = sample.code.replace(&format!("{}(", sample.function_name), "(");
+    // The hash leaves out what may be masked, and the `@2` that a merge adds to an id.
+    let unmasked = sample.traits.original_code.as_ref().filter(|_| !sample.traits.mended).unwrap_or(&sample.code);
+    let names = [sample.source_name(), &sample.function_name];
+    let code = names.iter().fold(unmasked.clone(), |code, name| code.replace(&format!("{name}("), "("));
     hash(&[sample.function_id().split('@').next().unwrap_or_default(), &code])
 }

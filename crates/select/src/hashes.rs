@@ -13,12 +13,13 @@ pub(crate) fn hash(texts: &[&str]) -> u64 {
     u64::from_le_bytes(*hasher.finalize().as_bytes().first_chunk().expect("a hash has 32 bytes"))
 }
 
-/// A hash of the function of a sample. It is the same for all its variants.
+/// A hash of the function of a sample. It is the same for all its variants, and with masked or mended code.
 pub(crate) fn function_of(sample: &Sample) -> u64 {
-    hash(&[sample.traits.switched_code.as_ref().unwrap_or(&sample.code)])
+    let Sample { code, traits, .. } = sample;
+    hash(&[traits.switched_code.as_ref().or(traits.original_code.as_ref()).unwrap_or(code)])
 }
 
-/// Like [`function_of`], but also the same for duplicates of the function. A mended function has a second key, which is
+/// Like [`function_of`], but also the same for duplicates of the function. A mended or masked function has a second key, which is
 /// that of its original.
 pub(crate) fn duplicate_keys(sample: &Sample) -> Vec<u64> {
     let key_of = |program: &str| Some(short(CanonicalFunction::of_program(program)?.duplicate_key()));

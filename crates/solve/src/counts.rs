@@ -32,9 +32,9 @@ pub struct SolveCounts {
     pub rejected: u64,
     /// Scored answers of all rounds, without revisions.
     pub answers: u64,
-    /// Answers that passed the tests which their sample had in that round.
+    /// Answers that passed the tests which their sample had in that round, and were not proved wrong.
     pub passed: u64,
-    /// Answers that passed, but differ from the true function.
+    /// Answers that passed the tests, but differ from the true function.
     pub exposed: u64,
     /// Answers that fit the shown examples, but fail a few tests.
     pub ambiguous: u64,
@@ -169,9 +169,9 @@ impl fmt::Display for SolveCounts {
         }
 
         writeln!(f, "samples: {items} = {samples} kept + {rejected} rejected")?;
-        writeln!(f, "answers that passed the tests: {passed} of {answers}")?;
+        writeln!(f, "answers that passed: {passed} of {answers}")?;
         if exposed + prompts_changed > 0 {
-            writeln!(f, "of those, different from the true function: {exposed}")?;
+            writeln!(f, "answers that fit the tests, but not the true function: {exposed}")?;
             writeln!(f, "changed prompts: {prompts_changed}; examples added to them: {}", self.examples_shown)?;
         }
 

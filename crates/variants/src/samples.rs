@@ -5,7 +5,7 @@
 use assemble::{
     Assembler,
     chosen::{self, PromptContents, Shown},
-    provenance,
+    provenance, questions,
 };
 use inputs::wide::inputs_sentence;
 use minijinja::{Environment, context};
@@ -15,7 +15,8 @@ use records::{
     reason::Reason,
     variants::{Variant, Variants},
 };
-use runtime::random::Random;
+use reward::{comparison::Referee, runner::NotRun};
+use runtime::{error::Failure, random::Random};
 
 use crate::{
     form::Form,
@@ -40,6 +41,9 @@ pub fn of_record(executed: &ExecutedFunction, assembler: &Assembler) -> Result<V
     let shared = shared_columns(executed, &variants, assembler.seed());
     let wording = Wording::new(shared, &switched, Form::Normal);
     let samples: Vec<Sample> = variants.all.iter().flat_map(|variant| wording.samples(variant, assembler)).collect();
+    if samples.is_empty() && !assembler.asks_for_functions() {
+        return Err(rejection(Reason::NoQuestion, "no call of its variants makes a good question".into()));
+    }
     if samples.is_empty() {
         return Err(rejection(Reason::PromptTooLong, "the prompts of all its variants are too long".into()));
     }
@@ -96,11 +100,41 @@ impl<'a> Wording<'a> {
         Self { shared, switched, form, inputs, template }
     }
 
-    /// Returns the samples of one variant.
+    /// Returns the samples of one variant. It has no abductions if they need a check.
     pub fn samples(&self, variant: &Variant, assembler: &Assembler) -> Vec<Sample> {
-        let switched = self.switched;
-        let executed = as_executed(&format!("{}/variant-{}", self.shared.id, variant.setting), switched, variant);
+        self.samples_of(&self.as_executed(variant), variant, assembler)
+    }
 
+    /// Like [`Self::samples`], but checks the calls for abductions first.
+    ///
+    /// # Errors
+    /// The sandboxes failed.
+    pub async fn checked_samples(
+        &self,
+        variant: &Variant,
+        assembler: &Assembler,
+        referee: Referee<'_>,
+    ) -> Result<Vec<Sample>, Failure> {
+        let mut executed = self.as_executed(variant);
+        // Questions ask only about the first calls.
+        let askable =
+            ExecutedFunction { executions: executed.executions[..variant.shown].to_vec(), ..executed.clone() };
+
+        if let Some((to_check, indices)) = questions::to_check(&askable, assembler) {
+            let results = referee.check_questions(&to_check).await?.ok_or(NotRun::SandboxFailed)?;
+            for (((task, _), index), has_passed) in to_check.calls.iter().zip(indices).zip(results) {
+                questions::store_check(&mut executed.executions[index].questions, *task, has_passed);
+            }
+        }
+        Ok(self.samples_of(&executed, variant, assembler))
+    }
+
+    fn as_executed(&self, variant: &Variant) -> ExecutedFunction {
+        as_executed(&format!("{}/variant-{}", self.shared.id, variant.setting), self.switched, variant)
+    }
+
+    fn samples_of(&self, executed: &ExecutedFunction, variant: &Variant, assembler: &Assembler) -> Vec<Sample> {
+        let switched = self.switched;
         let name_and_value =
             |(bit, switch): (usize, &Switch)| (switch.name.clone(), has_bit(variant.setting, bit).into());
         let mut columns = self.shared.clone();
@@ -110,7 +144,7 @@ impl<'a> Wording<'a> {
 
         let distractors = assembler.settings().distractors;
         let shown = Shown { count: variant.shown, is_brief: self.form != Form::Normal };
-        let mut samples = chosen::samples(&columns, &executed, shown, assembler, |parts, random| {
+        let mut samples = chosen::samples(&columns, executed, shown, assembler, |parts, random| {
             self.prompt(parts, variant, distractors, random)
         });
 

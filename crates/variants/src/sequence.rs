@@ -10,6 +10,7 @@ use std::{collections::BTreeMap, ops::RangeInclusive};
 use assemble::Assembler;
 use futures_util::{StreamExt, TryStreamExt, future::try_join_all, stream};
 use records::{Sample, variants::Setting};
+use reward::{DEFAULT_TOLERANCE, comparison::Referee};
 use runtime::{error::Failure, random::Random};
 use serde_json::json;
 
@@ -144,13 +145,17 @@ impl<'a> Sequence<'a> {
         shared.provenance.insert("run_seed".into(), json!(seed));
         shared.provenance.insert("python".into(), json!(workshop.runner.environment().sandbox.python));
         let wording = Wording::new(shared, switched, form);
+        let referee = Referee { runner: workshop.runner, float_tolerance: DEFAULT_TOLERANCE };
+        let why_none =
+            if assembler.asks_for_functions() { "its prompt is too long" } else { "no call makes a good question" };
 
         let mut tasks = Vec::new();
         for (WantedTask { position, .. }, variant) in wanted.iter().zip(variants) {
-            let samples = variant.and_then(|variant| {
-                let samples = wording.samples(&variant, assembler);
-                if samples.is_empty() { Err("its prompt is too long".into()) } else { Ok(samples) }
-            });
+            let samples = match variant {
+                Ok(variant) => Ok(wording.checked_samples(&variant, assembler, referee).await?),
+                Err(cause) => Err(cause),
+            };
+            let samples = samples.and_then(|made| if made.is_empty() { Err(why_none.into()) } else { Ok(made) });
             tasks.push((*position, Task { source, samples }));
         }
         Ok(tasks)

@@ -6,7 +6,13 @@ use python::literals::repr;
 use records::{Execution, Origin, reason::Reason};
 use replies::{Arguments, ProgramNames, written_result};
 
-use super::{by_hand::ByHand, copying, lazy::LazyAnswers, no_question};
+use super::{
+    by_hand::ByHand,
+    copying,
+    depth::{Depth, lines_run},
+    lazy::LazyAnswers,
+    no_question,
+};
 use crate::{
     assembler::Assembler, candidate::SampleCandidate, executed_example::ExecutedExample, filters::FailedCheck,
     settings::Task,
@@ -15,13 +21,6 @@ use crate::{
 /// A result is common if this many calls have it, and if they are more than [`MAX_SHARED_PERCENT`] of all.
 const MIN_SHARING_CALLS: usize = 3;
 const MAX_SHARED_PERCENT: usize = 10;
-
-/// A call is shallow if it runs less than this share of the lines that the function's deepest call runs.
-const MIN_DEPTH_PERCENT: usize = 60;
-
-/// In a program with more than this many lines, a call must run at least [`MIN_RELEVANT_PERCENT`] of them.
-const MAX_IRRELEVANT_LINES: usize = 30;
-const MIN_RELEVANT_PERCENT: usize = 15;
 
 /// Calls with more steps are asked about last.
 const TEDIOUS_STEPS: u32 = 100;
@@ -44,8 +43,7 @@ pub(crate) struct Choice<'a> {
     names: ProgramNames,
     lazy_answers: LazyAnswers<'a>,
     by_hand: ByHand<'a>,
-    /// The most lines that a call runs which returns a value.
-    deepest_lines: usize,
+    depth: Depth<'a>,
 }
 
 impl<'a> Choice<'a> {
@@ -59,12 +57,7 @@ impl<'a> Choice<'a> {
             names: ProgramNames::of(&program.source),
             lazy_answers: LazyAnswers::new(&program.answer, &program.function_name),
             by_hand: ByHand::new(&program.answer),
-            deepest_lines: candidate
-                .returning_examples()
-                .filter(|call| !call.is_wide())
-                .map(lines_run)
-                .max()
-                .unwrap_or(0),
+            depth: Depth::of(candidate),
         }
     }
 
@@ -136,7 +129,7 @@ impl<'a> Choice<'a> {
             .or_else(|| is_copied.then_some("the result is copied from the arguments"))
             .or_else(|| self.is_common(example).then_some("many calls share the result"))
             .or_else(|| self.by_hand.obstacle(example, &result, self.execution(example).steps))
-            .or_else(|| self.lack_of_work(example))
+            .or_else(|| self.depth.lack_of_work(example))
     }
 
     fn failed_check(&self, task: Task, example: &ExecutedExample) -> Option<Flaw> {
@@ -150,11 +143,8 @@ impl<'a> Choice<'a> {
             };
         }
 
-        // A record without any check comes from a run for other tasks. Its samples say so.
-        let has_checks =
-            self.candidate.executed.executions.iter().any(|call| call.questions.beats_lazy_calls.is_some());
         match checks.beats_lazy_calls {
-            _ if !has_checks || !self.is_filtering => None,
+            _ if !self.is_filtering => None,
             Some(true) => None,
             Some(false) => Some("a lazy call returns the same"),
             None => Some("no lazy call was tried"),
@@ -168,19 +158,6 @@ impl<'a> Choice<'a> {
     fn is_common(&self, example: &ExecutedExample) -> bool {
         let sharing = self.count_sharing(example);
         sharing >= MIN_SHARING_CALLS && 100 * sharing > MAX_SHARED_PERCENT * self.candidate.returning_examples().count()
-    }
-
-    /// Finds a call that runs too little of the code. Without measured lines, there is none.
-    fn lack_of_work(&self, example: &ExecutedExample) -> Option<Flaw> {
-        example.lines?;
-        let lines = lines_run(example);
-        if 100 * lines < MIN_DEPTH_PERCENT * self.deepest_lines {
-            return Some("the call leaves early");
-        }
-
-        let shown_lines = self.candidate.program.answer.lines().filter(|line| !line.trim().is_empty()).count();
-        let is_bloated = shown_lines > MAX_IRRELEVANT_LINES && 100 * lines < MIN_RELEVANT_PERCENT * shown_lines;
-        is_bloated.then_some("the call needs little of the shown code")
     }
 
     /// Puts the best call of each path first, and then the others. Each result is asked about once.
@@ -222,9 +199,4 @@ impl<'a> Choice<'a> {
 
 fn path<'a>(example: &ExecutedExample<'a>) -> (Option<&'a [u32]>, &'a [u32]) {
     (example.lines, example.context_lines)
-}
-
-/// Counts the different lines that a call runs, in the function and in its helpers.
-fn lines_run(example: &ExecutedExample) -> usize {
-    example.lines.map_or(0, <[u32]>::len) + example.context_lines.len()
 }

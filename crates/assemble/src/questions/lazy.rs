@@ -11,7 +11,10 @@ use python::{
 use records::Call;
 use replies::AskedFunction;
 
-use super::reshaped;
+use super::{
+    rearranged::{rearranged, sorted},
+    reshaped,
+};
 use crate::text::is_word_character;
 
 /// The stock values, which a model gives when it has no idea. Each row begins with the plainest value of its type.
@@ -57,6 +60,8 @@ impl<'a> LazyAnswers<'a> {
             Some("the result is a stock value")
         } else if arguments.iter().any(|(_, argument)| is_result(argument) || shows_result(argument)) {
             Some("the result is an argument, or its first or last item, length, sum or extreme")
+        } else if arguments.iter().flat_map(|(_, argument)| rearranged(argument)).any(|guess| is_result(&guess)) {
+            Some("the result is an argument that is sorted, reversed, split or in another case")
         } else if self.literals.iter().any(|literal| is_result(literal)) || self.is_in_example(result) {
             Some("the result stands in the code")
         } else {
@@ -90,6 +95,9 @@ impl<'a> LazyAnswers<'a> {
                 calls.extend(with_one_value(parameters, &echo));
             }
         }
+
+        // The sample's own call may leave parameters out.
+        calls.push(self.function.parameters.iter().map(|name| argument(name, result)).collect());
 
         let variables = self.function.names.passable();
         for value in self.literals.iter().map(String::as_str).chain(variables).take(MAX_VALUES_OF_CODE) {
@@ -150,14 +158,19 @@ fn argument(name: &str, source: &str) -> (String, String) {
     (name.to_owned(), source.to_owned())
 }
 
-/// Returns the wanted result as an input: as it is, in a list, as a text or a number, and its first, middle and last item.
+/// Returns the wanted result as an input: as it is, in a list, rearranged, as a text or a number, its length, and its
+/// first, middle and last item.
 fn echoes(result: &str) -> Vec<String> {
-    let mut echoes = vec![result.to_owned(), format!("[{result}]")];
+    let mut echoes = vec![result.to_owned(), format!("[{result}]"), format!("[{result}, {result}]")];
+    echoes.extend(rearranged(result));
     match Literal::parse(result) {
         Some(Literal::Int(_) | Literal::Float(_)) => echoes.push(format!("'{result}'")),
         Some(Literal::Str(text)) => echoes.extend(text.parse::<i64>().ok().map(|number| number.to_string())),
         Some(Literal::List(items) | Literal::Tuple(items)) if !items.is_empty() => {
-            echoes.extend([0, items.len() / 2, items.len() - 1].map(|index| items[index].source()));
+            for item in [0, items.len() / 2, items.len() - 1].map(|index| items[index].source()) {
+                echoes.extend([format!("[{item}]"), item]);
+            }
+            echoes.push(items.len().to_string());
         }
         _ => {}
     }
@@ -217,7 +230,7 @@ fn add_leaves<'a>(value: &'a Literal, leaves: &mut Vec<&'a Literal>) {
     }
 }
 
-/// Returns what a glance at an argument shows: its length, its first and last item, and the sum and extremes of integers.
+/// Returns what a glance at an argument shows: its length, its first and last item, its extremes, and the sum of numbers.
 fn glances_at(argument: &str) -> Vec<String> {
     let items = match Literal::parse_with_code(argument) {
         Some(Literal::List(items) | Literal::Tuple(items)) => items,
@@ -226,14 +239,13 @@ fn glances_at(argument: &str) -> Vec<String> {
         _ => return Vec::new(),
     };
 
-    let mut glances = Vec::from_iter(items.first().into_iter().chain(items.last()).map(Literal::source));
+    let sorted = sorted(&items);
+    let ends = [items.first(), items.last(), sorted.first(), sorted.last()];
+    let mut glances = Vec::from_iter(ends.into_iter().flatten().map(Literal::source));
     glances.push(items.len().to_string());
 
-    let as_integer = |item: &Literal| if let Literal::Int(number) = item { Some(i128::from(*number)) } else { None };
-    if let Some(numbers) = items.iter().map(as_integer).collect::<Option<Vec<_>>>() {
-        let extremes = numbers.iter().min().into_iter().chain(numbers.iter().max()).copied();
-        glances.extend(extremes.chain([numbers.iter().sum()]).map(|number| number.to_string()));
-    }
+    let sum: Option<f64> = items.iter().map(inputs::number).sum();
+    glances.extend(sum.map(|sum| sum.to_string()));
     glances
 }
 

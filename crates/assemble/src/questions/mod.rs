@@ -1,22 +1,26 @@
 //! Makes the questions about a function: its deductions and abductions.
 //!
 //! 1. `choice` ranks the calls that can be asked about. It leaves out those that [`lazy`] answers or `copying`
-//!    win, and those that `by_hand` finds too hard.
+//!    win, those that `by_hand` finds too hard, and those that `depth` finds too easy.
 //! 2. During a run, the sandbox tries the best calls, which [`to_check`] lists. Their executions store the result.
-//! 3. Each rendering asks about the next call that has passed.
+//! 3. Each rendering asks about the next call that has passed. `masking` hides the names in it.
 //!
 //! A question always shows the function's own code, never its rewrite, because an abduction's answer runs on `code`.
 
 mod by_hand;
 mod choice;
 mod copying;
+mod depth;
 pub mod lazy;
+mod masking;
+mod rearranged;
 mod reshaped;
 
 use basics::random::Random;
 use records::{Example, ExecutedFunction, QuestionChecks, Sample, reason::Reason};
 
 pub(crate) use self::choice::Choice;
+use self::masking::Masked;
 use crate::{
     assembler::Assembler,
     candidate::SampleCandidate,
@@ -31,7 +35,8 @@ use crate::{
 /// The sandbox tries at least this many calls for each task, so that `assemble` can later make more renderings.
 const MIN_CHECKED_CALLS: usize = 16;
 
-/// The key in `provenance` that marks an abduction on which no lazy call was tried.
+/// The key in `provenance` that marks an abduction on which no lazy call was tried, because the user has
+/// switched the filters off.
 const UNCHECKED: &str = "unchecked";
 
 /// The calls that a function's questions may ask about, for the sandbox to try.
@@ -53,15 +58,22 @@ pub(crate) fn samples(mut executed: ExecutedFunction, assembler: &Assembler) -> 
 
     with_candidate(&executed, &imports, assembler, applies_to_questions, |candidate, skipped| {
         let choice = Choice::new(candidate, assembler, skipped);
+        let masked = Masked::of(candidate, &assembler.settings);
+        let examples = masked.examples(candidate);
+        let shown = SampleCandidate::new(candidate.executed, &masked.program, &examples);
+
         let mut samples = Vec::new();
         let mut failure = None;
-
         for task in assembler.question_tasks() {
-            let written = choice.askable(task).and_then(|calls| write_all(task, &calls, candidate, assembler));
+            let written = choice.askable(task).and_then(|calls| write_all(task, &calls, &shown, assembler));
             match written {
                 Ok(of_task) => samples.extend(of_task),
                 Err(failed) => failure = failure.or(Some(failed)),
             }
+        }
+
+        for sample in &mut samples {
+            masked.note_in(sample, candidate.program);
         }
         failure.filter(|_| samples.is_empty()).map_or(Ok(samples), Err)
     })

@@ -12,8 +12,8 @@ use tables::Columns;
 use super::location::SourceLocation;
 
 /// The columns that are read from a sample, in addition to those of any other row.
-pub(crate) const SAMPLE_COLUMNS: [&str; 8] =
-    ["switched_code", "original_code", "function_name", "task", "level", "family", "meta", "split"];
+pub(crate) const SAMPLE_COLUMNS: [&str; 9] =
+    ["switched_code", "original_code", "mended", "function_name", "task", "level", "family", "meta", "split"];
 
 /// Returns what a row says about its function. Returns `None` if the row is not a sample.
 pub(crate) fn ancestor_in(row: &Columns, location: &SourceLocation) -> Option<Ancestor> {

@@ -211,10 +211,12 @@ fn add_sample_columns(raw: &mut RawCode, row: &Columns, location: &SourceLocatio
     // the code of each variant, so that all variants give the same seed (a function from which a model derives new
     // ones), and all but the first count as duplicates. The name is cleared, which makes `seeds_of` take the last
     // function of that code.
-    if let Some(switched_code) = row.get("switched_code").and_then(Value::as_str)
-        && !switched_code.is_empty()
-    {
-        raw.content = switched_code.to_owned();
+    // The `original_code` of a masked question stands in for its code in the same way.
+    let text = |column: &str| row.get(column).and_then(Value::as_str).filter(|text| !text.is_empty());
+    let is_mended = row.get("mended") == Some(&Value::Bool(true))
+        || text("mended").is_some_and(|it| it.eq_ignore_ascii_case("true"));
+    if let Some(code) = text("switched_code").or(text("original_code").filter(|_| !is_mended)) {
+        raw.content = code.to_owned();
         ancestor.name = String::new();
     }
     raw.ancestor = Some(ancestor);

@@ -219,13 +219,13 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 41] {
         column(
             "original_code",
             ColumnType::OptionalText,
-            "for a collected function whose bug was fixed, the program with the bug; else null",
+            "the program before a bug was fixed, or else before the names of its variables were masked; else null",
         )
         .since(9),
         column(
             "masked",
             ColumnType::Flag,
-            "whether the function has a name without meaning; `provenance` then has its own as `source_name`",
+            "whether the function or its variables have names without meaning; a renamed function has `source_name` in `provenance`",
         )
         .since(11),
         column(

@@ -34,7 +34,7 @@ struct ComparedFunction {
 impl ComparedFunction {
     fn of(sample: &Sample) -> Self {
         let token_sequences = python::with_module(&sample.code, extraction::token_sequences).unwrap_or_default();
-        Self { name: sample.function_name.clone(), token_sequences }
+        Self { name: sample.source_name().to_owned(), token_sequences }
     }
 
     /// Returns the share of all token sequences of two functions that occur in both.

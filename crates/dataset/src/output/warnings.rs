@@ -76,12 +76,9 @@ pub fn changed_models(usage: &Value) -> Option<String> {
 }
 
 /// Returns a line about so many abductions whose lazy calls were not tried, unless there are none.
-pub fn unchecked_abductions(count: u64) -> Option<String> {
+fn unchecked_abductions(count: u64) -> Option<String> {
     (count > 0).then(|| {
-        format!(
-            "No sandbox has tried lazy calls on {count} abductions, so some may be won by passing the output back. Only \
-             `run --task abduction` checks that, for functions without switches."
-        )
+        format!("No sandbox has tried lazy calls on {count} abductions, so some may be won by passing the output back.")
     })
 }
 

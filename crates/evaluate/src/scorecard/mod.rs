@@ -5,6 +5,7 @@
 mod baselines;
 mod summary;
 
+use dataset::input::split_name;
 use futures_util::{StreamExt, stream};
 use llm::{Answer, store::AnswerStore};
 use records::Sample;
@@ -69,6 +70,15 @@ pub struct Scorecard<'a> {
 /// A row of `verdicts.jsonl`.
 type ScorecardRow<'a> = VerdictRow<'a, AttemptDetails<'a>>;
 
+/// The rows of all tasks in their order, and the model's scoreboards.
+#[derive(Default)]
+struct Scored<'a> {
+    rows: Vec<ScorecardRow<'a>>,
+    of_headline: Scoreboard,
+    /// The training samples of a dataset that has a validation split.
+    of_training: Scoreboard,
+}
+
 /// The columns of a row that belong to samples and episodes.
 #[derive(Default, Serialize)]
 struct AttemptDetails<'a> {
@@ -122,10 +132,13 @@ impl<'a> Scorecard<'a> {
         identity["float_tolerance"] = self.referee.float_tolerance.into();
 
         let store = AnswerStore::open(&folder.state_file("answers.jsonl"))?;
-        let (rows, board) = self.score_all(&store).await?;
+        let Scored { rows, of_headline, of_training } = self.score_all(&store).await?;
 
         let old_answers = self.model.map(|model| model.source.old_answers());
-        let summary = Summary::of(&self.title, identity, &rows, old_answers.map(|count| board.totals(count)));
+        let result = old_answers.map(|count| of_headline.totals(count).beside(of_training.totals(count)));
+        let is_headline = self.headline();
+        let headline_rows = Vec::from_iter(rows.iter().filter(|row| is_headline(row.details.split)));
+        let summary = Summary::of(&self.title, identity, &headline_rows, result);
         verdict_file::write(folder.path(), &rows)?;
         results::save(folder, &summary, &summary.page()?)?;
 
@@ -149,8 +162,15 @@ impl<'a> Scorecard<'a> {
         identity
     }
 
-    /// Returns the rows of all tasks in their order, and the model's scoreboard.
-    async fn score_all(&self, store: &AnswerStore) -> Result<(Vec<ScorecardRow<'a>>, Scoreboard), Failure> {
+    /// Tells whether the headline score covers a split. A model may have been trained on the other splits of a dataset
+    /// that has a validation split.
+    fn headline(&self) -> impl Fn(&str) -> bool + use<> {
+        let validation = split_name(true);
+        let has_validation = self.splits.contains(&validation);
+        move |split| split == validation || !has_validation
+    }
+
+    async fn score_all(&self, store: &AnswerStore) -> Result<Scored<'a>, Failure> {
         let asked = self.model.and_then(|model| model.source.model());
         // Each task makes `attempts` requests. The number of concurrent tasks is chosen so that together they make
         // twice as many requests as may be in flight.
@@ -167,14 +187,15 @@ impl<'a> Scorecard<'a> {
             progress.update(finished.len() as u64, self.tasks.len() as u64, String::new());
         }
 
-        let mut scored = Vec::new();
-        let mut board = Scoreboard::default();
-        for result in finished {
+        let is_headline = self.headline();
+        let mut scored = Scored::default();
+        for (result, split) in finished.into_iter().zip(&self.splits) {
             let (rows, board_of_task) = result?;
-            scored.extend(rows);
+            scored.rows.extend(rows);
+            let board = if is_headline(split) { &mut scored.of_headline } else { &mut scored.of_training };
             board.add(&board_of_task);
         }
-        Ok((scored, board))
+        Ok(scored)
     }
 
     /// Returns the rows of one task: first the model's attempts, and then one row for each baseline. The scoreboard has

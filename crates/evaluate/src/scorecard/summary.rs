@@ -36,8 +36,8 @@ struct Player {
 }
 
 impl Player {
-    fn of(name: &str, scored: &[ScorecardRow]) -> Self {
-        let rows = || scored.iter().filter(|row| row.details.player == name);
+    fn of(name: &str, scored: &[&ScorecardRow]) -> Self {
+        let rows = || scored.iter().copied().filter(|row| row.details.player == name);
         let score_with = |rules| score_of(rows().filter(|row| row.details.rules == Some(rules)));
         let numbers_of_rules = BTreeSet::from_iter(rows().filter_map(|row| row.details.rules));
 
@@ -56,7 +56,7 @@ fn score_of<'a>(rows: impl Iterator<Item = &'a ScorecardRow<'a>>) -> MeanScore {
 
 impl Summary {
     /// `result` is `None` without a model.
-    pub(super) fn of(title: &str, settings: Value, scored: &[ScorecardRow], result: Option<Totals>) -> Self {
+    pub(super) fn of(title: &str, settings: Value, scored: &[&ScorecardRow], result: Option<Totals>) -> Self {
         let mut names = Vec::new();
         for answer in scored.iter().map(|row| &row.details) {
             if !names.contains(&answer.player) {

@@ -98,6 +98,7 @@ impl Scoreboard {
             scored: score_of(all(), |tally| tally.scored),
             all: score_of(all(), |tally| tally.all),
             by_split: splits.iter().map(|split| ((*split).to_owned(), score_of_split(*split))).collect(),
+            training_attempts: BTreeMap::new(),
             by_task: by_task.map(|(task, tallies)| (task.clone(), tallies.score())).collect(),
         }
     }
@@ -163,15 +164,39 @@ pub struct Totals {
     /// The scores by the column `task`. Empty if some attempts have the [`UNKNOWN_TASK`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub by_task: BTreeMap<String, TaskScore>,
+    /// Like `attempts`, for training samples that only `by_split` covers.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub training_attempts: BTreeMap<Outcome, u64>,
+}
+
+impl Totals {
+    /// Adds the score and the attempts of training samples, which change no other field.
+    pub(crate) fn beside(mut self, training: Self) -> Self {
+        if training.tasks > 0 {
+            self.by_split.extend(training.by_split);
+            self.training_attempts = training.attempts;
+        }
+        self
+    }
+}
+
+fn list_attempts(attempts: &BTreeMap<Outcome, u64>) -> String {
+    list_counts(Outcome::ALL.map(|(outcome, name)| (name, attempts.get(&outcome).unwrap_or(&0))))
 }
 
 impl fmt::Display for Totals {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let count = |(outcome, name)| (name, self.attempts.get(&outcome).unwrap_or(&0));
         writeln!(f, "tasks         {} (split: {})", self.tasks, self.split)?;
-        writeln!(f, "attempts      {}", list_counts(Outcome::ALL.map(count)))?;
+        writeln!(f, "attempts      {}", list_attempts(&self.attempts))?;
+        if !self.training_attempts.is_empty() {
+            writeln!(f, "  in train    {}", list_attempts(&self.training_attempts))?;
+        }
         writeln!(f, "old answers   {}", self.old_answers)?;
-        writeln!(f, "score         {}", self.scored)?;
+        write!(f, "score         {}", self.scored)?;
+        match self.attempts.get(&Outcome::CutOff) {
+            Some(count @ 1..) => writeln!(f, "; {count} of the answers were cut off, and count as wrong")?,
+            _ => writeln!(f)?,
+        }
         if self.by_split.len() > 1 {
             for (split, score) in &self.by_split {
                 writeln!(f, "  {split:12}{score}")?;
@@ -185,7 +210,9 @@ impl fmt::Display for Totals {
             writeln!(f, "  at least    {}, if the {unscored} attempts without a score had failed", self.all)?;
         }
 
-        let missing: u64 = [Outcome::Unanswered, Outcome::Refused].iter().filter_map(|it| self.attempts.get(it)).sum();
+        let all_attempts = self.attempts.iter().chain(&self.training_attempts);
+        let is_missing = |outcome: &Outcome| matches!(outcome, Outcome::Unanswered | Outcome::Refused);
+        let missing: u64 = all_attempts.filter(|(outcome, _)| is_missing(outcome)).map(|(_, count)| count).sum();
         if missing > 0 {
             writeln!(
                 f,

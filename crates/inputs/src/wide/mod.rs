@@ -5,12 +5,14 @@
 //! `generate_wide` for the wide ones. [`combined`] makes one generator of both, so whoever draws fresh inputs gets both
 //! kinds. [`marked`] and [`split`] tell them apart again.
 //!
-//! For a function without a generator, heuristics make the wide calls from the known ones: see [`pushes`].
+//! For a function without a generator, heuristics make the wide calls from the known ones: see [`pushes`]. For every
+//! function, they also vary what no known call varies: see [`contrasts`].
 //!
 //! No prompt shows a wide call. A generator's wide call is a fair test if it runs only code that the examples run too.
 //! That can be checked without mutants, so no mutant is run on it.
 
 mod beyond;
+mod contrasts;
 mod longer;
 mod named;
 mod names;
@@ -31,6 +33,7 @@ use replies::value_in;
 
 pub use self::{
     beyond::{Push, pushes},
+    contrasts::contrasts,
     names::with_longer_names,
     narrow::{FEW_VALUES, narrow_parameters},
     ranges::{Direction, Ranges, lengths_in, most_telling},

@@ -153,6 +153,8 @@ fn a_conclusion_replaces_the_steps() {
             "So `f(x=2) == [4]`.",
             "**Final Answer:**\n\n`[4]`",
             "Finally, the function returns the list [4].",
+            "Therefore, the output is a list of integers [4], where each is even.",
+            "It is not 1, 3, or 5, so the function will always return [4].",
             "Thus, for the given input, `f` would return \\( [4] \\).",
             "The function returns the new list, which is [4].",
             "The output of the function will be [4]. Let me know if that helps!",

@@ -5,7 +5,7 @@
 //! 1. `written_inputs` runs the first inputs, and asks the model to repair them if necessary.
 //! 2. `verdict` asks the reviewer, and the writer for the fix of a bug.
 //! 3. `new_calls` asks the writer for further calls and a generator, and runs them. Without a generator, a search adds
-//!    calls, and `wide_tests` adds tests.
+//!    calls. `wide_tests` adds the tests that are still lacking.
 //! 4. `comparison` asks the writer for a rewrite, and checks it. It also compares the attempts of the next step.
 //! 5. `blind_reader` lets a model attempt the prompt, and improves the prompt with what that shows.
 //! 6. `ending` checks the calls for questions, tries the fix of a bug, and scores the samples' own answers.

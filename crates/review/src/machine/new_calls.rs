@@ -17,6 +17,7 @@ use crate::{
     generator_checks::{self, DrawnCalls},
     generator_source,
     step::{AfterWidening, CandidateGenerator, NewCallsJob, Phase, SandboxStep, Step},
+    widening::Lacking,
 };
 
 /// A request for calls or for a generator shows this many calls, so that the model sees which types to pass.
@@ -159,10 +160,9 @@ impl Machine {
         calls::add_reviewed(&mut updated, added);
         generated_calls::add(&mut updated, wide::combined(&generator.source), generated_or_found, screened_count);
 
-        if generator_checks::fails_to_widen(&generator.source, &updated) {
-            return self.widen(updated, AfterWidening::Rewrite);
-        }
-        self.ask_for_rewrite(updated)
+        let is_narrow = generator_checks::fails_to_widen(&generator.source, &updated);
+        let lacking = if is_narrow { Lacking::WideCallsAndContrasts } else { Lacking::Contrasts };
+        self.add_lacking(updated, lacking, AfterWidening::Rewrite)
     }
 
     /// Goes on after a job in which not all calls have run.

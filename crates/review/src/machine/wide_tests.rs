@@ -1,22 +1,27 @@
-//! Gives wide tests to a function that has no generator or only a narrow one, whether or not a model has reviewed it. See [`Widening`].
+//! Gives a function the wide tests and the contrasts that it lacks, whether or not a model has reviewed it. See [`Widening`].
 
 use assemble::review::is_worth_reviewing;
 
 use super::{Executed, Machine, end_review, run};
 use crate::{
     step::{AfterWidening, Phase, SandboxStep, Step},
-    widening::Widening,
+    widening::{Lacking, Widening},
 };
 
 impl Machine {
-    /// Adds wide tests, unless the function gives no induction in any case.
+    /// Adds the calls for a function without a generator.
     pub(super) fn widen(&self, executed: Executed, after: AfterWidening) -> Step {
+        self.add_lacking(executed, Lacking::WideCallsAndContrasts, after)
+    }
+
+    /// Adds calls, unless the function gives no induction in any case.
+    pub(super) fn add_lacking(&self, executed: Executed, lacking: Lacking, after: AfterWidening) -> Step {
         let fault = executed.review.as_ref().and_then(|review| review.fault.as_ref());
         let may_give_induction = self.assembler.asks_for_functions()
             && fault.is_none_or(|fault| self.assembler.skips(fault.reason))
             && is_worth_reviewing(&executed, &self.assembler);
 
-        let widening = if may_give_induction { Widening::begin(&executed) } else { None };
+        let widening = if may_give_induction { Widening::begin(&executed, lacking) } else { None };
         self.go_on_widening(executed, widening, after)
     }
 
