@@ -183,6 +183,11 @@ fn the_sandbox_finds_the_lazy_calls_that_win() {
         assert_eq!(inputs_of(&samples, "abduction"), [""; 0], "{body}");
     }
 
+    // The option is in no call, and the value 0 for it gives the argument back.
+    let code = "def f(x, shift=3):\n    x = x\n    x = x\n    return [item * (shift + 1) - shift for item in x]\n";
+    let samples = writing(code, "x=[9, 4]; x=[8, 3, 5]; x=[3, 17]").run("out", &format!("{QUESTIONS} --mutants 0"));
+    assert!(!inputs_of(&samples, "deduction").is_empty() && inputs_of(&samples, "abduction").is_empty());
+
     let scene = writing(
         "def f(x):\n    while x in (0, 1): pass\n    return x * x + 4 if x != 2 else 9 ** 9 ** 9\n",
         "x=13; x=15; x=17",

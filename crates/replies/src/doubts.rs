@@ -34,7 +34,7 @@ pub(super) fn calls_it_wrong(tokens: &[Token]) -> bool {
 
 /// Whether a value after these tokens is offered beside an earlier one.
 pub(super) fn offers_another(tokens: &[Token]) -> bool {
-    tokens.first().is_some_and(|first| first.is("or maybe perhaps"))
+    tokens.first().is_some_and(|first| first.is("or alternatively maybe perhaps"))
         || tokens.array_windows().any(|[also, verb]| also.is("also") && verb.is("be return"))
 }
 

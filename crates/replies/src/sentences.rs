@@ -124,14 +124,14 @@ impl<'a> Scanner<'a> {
         self.is_in_backticks = false;
     }
 
-    /// Reads up to the next full stop or line break. Returns the tokens, their text, and `true` after a full stop.
+    /// Reads up to the next full stop or line break, or in code a semicolon. Returns the tokens, their text, and `true` after a full stop.
     fn read_sentence(&mut self) -> (Vec<Token>, &'a str, bool) {
         let start = self.offset;
         let mut tokens = Vec::new();
 
         while let Some(first) = self.rest().chars().next() {
             let ends_with_stop = is_full_stop(self.rest());
-            if ends_with_stop || first == '\n' {
+            if ends_with_stop || first == '\n' || (first == ';' && self.is_set_off) {
                 let source = self.text[start..self.offset].trim();
                 self.offset += 1;
                 if !ends_with_stop {

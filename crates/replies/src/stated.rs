@@ -214,13 +214,13 @@ impl Reading {
         let Some(earlier) = self.claim() else { return false };
         let words = tokens.split(|token| token.is("?")).next().unwrap_or_default();
         let Some((last, before)) = words.split_last() else { return false };
-        let ends_with_other = || {
-            let has_one_value = !before.iter().any(Token::is_term);
-            has_one_value && reader.whole(&last.text).is_some_and(|other| !is_same(&other, &earlier.answer))
-        };
+        let is_other = |token: &Token| reader.whole(&token.text).is_some_and(|other| !is_same(&other, &earlier.answer));
+        let ends_with_other = || !before.iter().any(Token::is_term) && is_other(last);
 
         let is_about_answer = self.is_correcting && before.iter().any(|token| token.is("it it's correction"));
-        (self.distance == 1 && (calls_it_wrong(tokens) || (offers_another(tokens) && ends_with_other())))
+        (self.distance == 1
+            && (calls_it_wrong(tokens)
+                || (offers_another(tokens) && words.iter().any(|it| it.is_term() && is_other(it)))))
             || (is_about_answer && (ends_with_other() || before.iter().any(|token| token.is("raises"))))
     }
 }

@@ -7,6 +7,8 @@ use python::{
     equality::{DEFAULT_TOLERANCE, as_literal},
     keyword_arguments,
     literals::{Literal, Value},
+    syntax::function,
+    with_module,
 };
 use records::Call;
 use replies::AskedFunction;
@@ -33,6 +35,8 @@ const STOCK_OTHERS: [&str; 1] = ["None"];
 const STOCK_RESULTS: usize = 4;
 /// Stock values are combined to at most this many calls.
 const MAX_COMBINATIONS: usize = 64;
+/// So many optional parameters are each tried alone.
+const MAX_OPTIONS: usize = 6;
 /// So many literals and variables of the code are tried as arguments.
 const MAX_VALUES_OF_CODE: usize = 40;
 
@@ -42,12 +46,26 @@ pub struct LazyAnswers<'a> {
     function: AskedFunction<'a>,
     /// The source of each literal in the code.
     literals: Vec<String>,
+    /// The parameters whose default is a literal, each with its source.
+    options: Call,
 }
 
 impl<'a> LazyAnswers<'a> {
     /// `shown_code` is the program as the prompt shows it.
     pub fn new(shown_code: &'a str, function_name: &'a str) -> Self {
-        Self { shown_code, function: AskedFunction::of(shown_code, function_name), literals: literals_in(shown_code) }
+        let options = with_module(shown_code, |module| {
+            let parameters = function(module, function_name)?.parameters.iter_non_variadic_params();
+            let options =
+                parameters.filter_map(|it| Some((it.name().to_string(), Literal::of(it.default()?)?.source())));
+            Some(options.collect())
+        });
+
+        Self {
+            shown_code,
+            function: AskedFunction::of(shown_code, function_name),
+            literals: literals_in(shown_code),
+            options: options.ok().flatten().unwrap_or_default(),
+        }
     }
 
     /// Says how the `result` of a call can be guessed, if it can.
@@ -96,7 +114,11 @@ impl<'a> LazyAnswers<'a> {
             }
         }
 
-        // The sample's own call may leave parameters out.
+        // The sample's own call may leave out an option that makes the function do nothing, such as a shift of 0.
+        for (name, default) in self.options.iter().take(MAX_OPTIONS) {
+            let parameters = [&required[..], &[(name.as_str(), stock_like(default))]].concat();
+            calls.extend(with_one_value(&parameters, result));
+        }
         calls.push(self.function.parameters.iter().map(|name| argument(name, result)).collect());
 
         let variables = self.function.names.passable();
@@ -139,12 +161,12 @@ fn of_rank(parameters: &Parameters, rank: usize) -> Call {
     parameters.iter().map(|(name, stock)| argument(name, stock[rank.min(stock.len() - 1)])).collect()
 }
 
-/// Passes `value` for all parameters, and then for each one alone, beside the two plainest stock values.
+/// Passes `value` for all parameters, and then for each one alone, beside the three plainest stock values.
 fn with_one_value(parameters: &Parameters, value: &str) -> Vec<Call> {
     let passed = |name: &str| if name == "*" { argument(name, &format!("[{value}]")) } else { argument(name, value) };
 
     let mut calls = vec![Call::from_iter(parameters.iter().map(|(name, _)| passed(name)))];
-    for rank in 0..2 {
+    for rank in 0..3 {
         for (position, (name, _)) in parameters.iter().enumerate() {
             let mut call = of_rank(parameters, rank);
             call[position] = passed(name);

@@ -124,6 +124,7 @@ fn a_call_that_is_only_tried_or_offered_beside_another_is_no_answer() {
         "I cannot find an input. I tested n = 6.",
         "<answer>f(5) or f(6)</answer>",
         "<answer>f(5), f(6)</answer>",
+        "<answer>f(5); f(6)</answer>",
         "<answer>f(6)</answer> No: <answer>none exists</answer>",
         "```python\nassert f(6) != 21\n```",
         "The answer is not \\boxed{6}.",
