@@ -19,7 +19,7 @@ pub struct CoveragePoint {
     pub unless: Option<CodeSpan>,
     /// Whether the point is a statement that only raises an exception, writes a message, or does nothing.
     pub is_guard: bool,
-    /// The number of loops around the point.
+    /// How many `for` and `while` loops enclose this statement or branch.
     pub loops: usize,
 }
 

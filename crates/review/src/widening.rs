@@ -27,15 +27,16 @@ const TESTS_PER_DIRECTION: usize = 4;
 /// A function gets at most this many wide tests.
 const MAX_TESTS: usize = 24;
 
-/// If this many known calls fail a shortcut, the sample is taken to have one of them.
+/// A parameter needs no new contrast if this many known calls differ from their twins. The sample will probably
+/// have one of those.
 const ENOUGH_CONTRASTS: usize = 3;
 
 /// Which calls a function lacks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lacking {
-    /// Its generator makes the wide calls.
+    /// The function lacks only contrasts, because its generator makes wide calls.
     Contrasts,
-    /// It has no generator, or a narrow one.
+    /// The function has no generator, or a narrow one.
     WideCallsAndContrasts,
 }
 
@@ -147,7 +148,7 @@ fn wide_tests(groups: &[Vec<&Push>]) -> Vec<NewCall> {
     (0..TESTS_PER_DIRECTION).flat_map(turn).take(MAX_TESTS).map(|push| new_call(&push.wide, Mark::Wide)).collect()
 }
 
-/// Gives each shortcut that too few known calls fail one call for the prompt, and one for the tests.
+/// Returns two new calls for each group that has too few known ones: one for the prompt, and one as a test.
 fn needed_contrasts(groups: &[Vec<&Push>], executed: &ExecutedFunction) -> Vec<NewCall> {
     let mut calls = Vec::new();
     for group in groups {

@@ -105,7 +105,7 @@ impl<'a> Wording<'a> {
         self.samples_of(&self.as_executed(variant), variant, assembler)
     }
 
-    /// Like [`Self::samples`], but checks the calls for abductions first.
+    /// Returns the samples of one variant with its abductions. The sandbox first checks that no lazy call wins those.
     ///
     /// # Errors
     /// The sandboxes failed.

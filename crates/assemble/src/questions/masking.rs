@@ -14,7 +14,7 @@ use crate::{
     text::{contains_word, is_word_character},
 };
 
-/// A function as its questions show it.
+/// A function's program and calls, with the masked names that its questions show.
 pub(super) struct Masked {
     pub program: PreparedProgram,
     /// The arguments of each example.

@@ -170,7 +170,7 @@ pub struct Totals {
 }
 
 impl Totals {
-    /// Adds the score and the attempts of training samples, which change no other field.
+    /// Adds the training split to `by_split` and `training_attempts`. The main score stays that of the validation split.
     pub(crate) fn beside(mut self, training: Self) -> Self {
         if training.tasks > 0 {
             self.by_split.extend(training.by_split);

@@ -21,7 +21,7 @@ use crate::{
     texts::tokens, values::ValueWriter,
 };
 
-/// Fewer calls do not show what is usual.
+/// A function needs this many known calls. In a single call, every parameter would look constant.
 const MIN_CALLS: usize = 2;
 /// A function gets contrasts for at most this many shortcuts, which are the wrong ways to treat a parameter.
 const MAX_SHORTCUTS: usize = 6;
@@ -32,7 +32,7 @@ const TRIES_PER_CONTRAST: usize = 4;
 
 /// A wrong way to treat a parameter.
 enum Shortcut<'a> {
-    /// The answer always uses this value, or the default.
+    /// The answer ignores the argument. It uses this value instead, or with `None` the parameter's default.
     Ignores(&'a Parameter, Option<Literal>),
     Lowercases(&'a Parameter),
 }

@@ -5,8 +5,8 @@
 //! `generate_wide` for the wide ones. [`combined`] makes one generator of both, so whoever draws fresh inputs gets both
 //! kinds. [`marked`] and [`split`] tell them apart again.
 //!
-//! For a function without a generator, heuristics make the wide calls from the known ones: see [`pushes`]. For every
-//! function, they also vary what no known call varies: see [`contrasts`].
+//! For a function without a generator, heuristics make the wide calls from the known ones: see [`pushes`].
+//! With or without a generator, [`contrasts`] adds calls that set an option or have a capital letter.
 //!
 //! No prompt shows a wide call. A generator's wide call is a fair test if it runs only code that the examples run too.
 //! That can be checked without mutants, so no mutant is run on it.
