@@ -169,6 +169,7 @@ fn the_sandbox_finds_the_lazy_calls_that_win() {
             "return sum(row['price'] * row['count'] for row in x)",
             "x=[{'price': 4, 'count': 3}]; x=[{'price': 9, 'count': 2}]; x=[{'price': 5, 'count': 7}]",
         ),
+        ("return int(x.strip('#')), x.endswith('#')", "x='#905'; x='##47'; x='#0612'; x='#88'"),
         ("return x.count('z')", "x='zazzzz'; x='bzzzzzzz'; x='zzzzqzzzz'; x='azzzz'"),
         (
             "return x[0][0] + x[1][1] - x[0][1] if x[1][0] > 9 else 0",

@@ -180,23 +180,32 @@ fn argument(name: &str, source: &str) -> (String, String) {
     (name.to_owned(), source.to_owned())
 }
 
-/// Returns the wanted result as an input: as it is, in a list, rearranged, as a text or a number, its length, and its
-/// first, middle and last item.
+/// Returns the wanted result as an input: as it is, in a list, rearranged, its length, and its first, middle and last
+/// item. A number also becomes a text, and a text a number.
 fn echoes(result: &str) -> Vec<String> {
     let mut echoes = vec![result.to_owned(), format!("[{result}]"), format!("[{result}, {result}]")];
     echoes.extend(rearranged(result));
     match Literal::parse(result) {
-        Some(Literal::Int(_) | Literal::Float(_)) => echoes.push(format!("'{result}'")),
-        Some(Literal::Str(text)) => echoes.extend(text.parse::<i64>().ok().map(|number| number.to_string())),
         Some(Literal::List(items) | Literal::Tuple(items)) if !items.is_empty() => {
-            for item in [0, items.len() / 2, items.len() - 1].map(|index| items[index].source()) {
-                echoes.extend([format!("[{item}]"), item]);
+            for item in [0, items.len() / 2, items.len() - 1].map(|index| &items[index]) {
+                echoes.extend([format!("[{}]", item.source()), item.source()]);
+                echoes.extend(converted(item));
             }
             echoes.push(items.len().to_string());
         }
-        _ => {}
+        Some(value) => echoes.extend(converted(&value)),
+        None => {}
     }
     echoes
+}
+
+/// Returns the source of a number as a text, or that of a text as an integer.
+fn converted(value: &Literal) -> Option<String> {
+    match value {
+        Literal::Int(_) | Literal::Float(_) => Some(format!("'{}'", value.source())),
+        Literal::Str(text) => Some(text.parse::<i64>().ok()?.to_string()),
+        _ => None,
+    }
 }
 
 /// Returns the stock values that have the type of `source`.

@@ -2,7 +2,10 @@
 
 use basics::profile::Profile;
 use presentation::{Renames, masked_names};
-use python::syntax::{Names as NameSet, mentioned};
+use python::{
+    syntax::{Names as NameSet, Nodes, mentioned},
+    with_module,
+};
 use records::{Call, Sample};
 
 use crate::{
@@ -11,7 +14,7 @@ use crate::{
     finish::with_imports_of_results,
     program::{MASKED_NAMES, PreparedProgram, parameters_of},
     settings::{AnswerForm, AssembleSettings, Names},
-    text::{contains_word, is_word_character},
+    text::is_word_character,
 };
 
 /// A function's program and calls, with the masked names that its questions show.
@@ -81,7 +84,8 @@ fn wants_mask(settings: &AssembleSettings) -> bool {
 /// Returns the names that the examples depend on: those in the code of arguments and results, and the keys of `**kwargs`.
 fn names_in(examples: &[ExecutedExample], program: &str, parameters: &[String]) -> NameSet {
     // The message of a caught exception may name a function or a variable.
-    let may_return_names = contains_word(program, "except");
+    let has_try = with_module(program, |module| Nodes::of_module(module).statements.iter().any(|it| it.is_try_stmt()));
+    let may_return_names = has_try.unwrap_or(true);
 
     let mut names = NameSet::new();
     for example in examples {
