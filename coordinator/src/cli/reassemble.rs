@@ -35,6 +35,7 @@ use store::{
         assembly::{self, Assembly, ItemEntry},
         finish::{self, FinishedRun},
         manifest::Manifest,
+        screens::Screens,
     },
     snapshot::Readable,
 };
@@ -44,7 +45,7 @@ use crate::compat;
 /// The hashes of the ids of functions.
 type FunctionIds = HashSet<blake3::Hash>;
 
-/// Makes samples from a run and writes them to `out`. The default `seed` is that of the run.
+/// Makes samples from a run and writes them to `out`. The defaults of `settings` and `seed` are those of the run.
 ///
 /// `named` is the run's folder as the user has named it. An unfinished run is not read there, but from a snapshot.
 pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: Option<u64>) -> Result<(), Failure> {
@@ -53,6 +54,7 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
     let from = readable.path.as_path();
     let run: RunManifest = read_manifest(from)?;
 
+    let settings = settings.starting_from(run.identity.settings(), runtime::settings::is_set)?;
     let settings = &settings.with_names_of_run(&json!(run.identity));
     let seed = seed.unwrap_or(run.identity.seed);
     // Building an assembler reports invalid settings before anything is written.
@@ -60,7 +62,6 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
     if settings.wants_checked_abductions() {
         ensure_checked_abductions(&run.identity, named, out, settings)?;
     }
-    warn_of_dropped_settings(&run.identity, settings);
     note_missing_checks(&run.identity, settings);
 
     let layout = Layout::of(settings).for_run(&run.identity);
@@ -76,7 +77,8 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
         identity = identity.with(json!({ "max_samples": null }))?;
     }
     let Some(folder) = begin_output(out, &identity)? else { return Ok(()) };
-    let reassembly = Reassembly { from, out, settings, seed, layout, remaining };
+    let screens = Screens::for_records_of(&identity);
+    let reassembly = Reassembly { from, out, settings, seed, layout, screens, remaining };
     let written = reassembly.write_shards(record_files)?;
     reassembly.note_what_is_left_out(&written, named);
 
@@ -152,34 +154,6 @@ fn new_assembler(settings: &AssembleSettings, seed: u64) -> anyhow::Result<Assem
     Ok(Assembler::new(settings, seed)?.with_variants(variants::samples::of_record))
 }
 
-/// Warns about settings that had a non-default value in the run, but have their default value in this command. A user
-/// who changes one setting may expect the others to stay.
-fn warn_of_dropped_settings(run: &Identity, settings: &AssembleSettings) {
-    let Ok(saved) = AssembleSettings::from_identity(run.settings()) else { return };
-    let mut saved = saved.without_retired();
-
-    // A run stores a value for `--answer` even if the user gave none. So the value is kept only if it differs from the
-    // default for the run's other settings, which `answer_form` returns once `answer` is taken out.
-    let stored_answer = saved.answer.take();
-    let implied_answer = saved.answer_form();
-    saved.answer = stored_answer.filter(|answer| *answer != implied_answer);
-    saved.wording = run.settings().get("wording_file").and_then(|file| file.as_str()).map(PathBuf::from);
-
-    let saved = json!(saved);
-    let now = json!(settings);
-    let Value::Object(defaults) = json!(AssembleSettings::default()) else { return };
-
-    let mut dropped = Vec::new();
-    for (name, default) in &defaults {
-        if saved[name] != *default && now[name] == *default {
-            dropped.push(format!("{name} = {}", saved[name]));
-        }
-    }
-    if !dropped.is_empty() {
-        tracing::warn!("the run had {}; `assemble` takes the defaults unless you repeat that", dropped.join(", "));
-    }
-}
-
 /// Says what the run has not done for the tasks that this command adds.
 fn note_missing_checks(run: &Identity, settings: &AssembleSettings) {
     let is_added = |task: Task| settings.task.contains(&task) && !has_task(run, task);
@@ -217,6 +191,7 @@ struct Reassembly<'a> {
     settings: &'a AssembleSettings,
     seed: u64,
     layout: Layout,
+    screens: Screens,
     /// The functions to keep, if the user has deleted some samples. See [`remaining_ids`].
     remaining: Option<FunctionIds>,
 }
@@ -260,7 +235,7 @@ impl Reassembly<'_> {
             has_state: false,
             assembler: new_assembler(self.settings, self.seed)?,
             layout: self.layout,
-            screens: None,
+            screens: self.screens.clone(),
             left_out,
         })
     }

@@ -1,6 +1,6 @@
 //! `case2code select`: filters, merges or converts datasets.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use dataset::input::Dataset;
@@ -29,6 +29,8 @@ impl SelectArgs {
     }
 
     fn write_selection(mut self) -> Result<(), Failure> {
+        self.settings.tokenizer_file = self.settings.tokenizer.as_deref().map(tokenizer_file).transpose()?;
+
         // An unfinished run is read from a snapshot, which is deleted when its `Readable` is dropped.
         let readable_inputs: Vec<Readable> =
             self.inputs.iter().map(|path| Readable::samples_of(path)).collect::<Result<_, _>>()?;
@@ -50,5 +52,19 @@ impl SelectArgs {
             exclusions.push(excluded);
         }
         Ok(exclusions)
+    }
+}
+
+/// Finds the file for `--tokenizer`, which names that file, a folder with it, or a model on the Hub.
+fn tokenizer_file(name: &str) -> Result<PathBuf, Failure> {
+    const FILE: &str = "tokenizer.json";
+
+    let path = Path::new(name);
+    if path.is_dir() {
+        Ok(path.join(FILE))
+    } else if path.exists() || name.ends_with(".json") || !remote::hub::is_model_name(name) {
+        Ok(path.to_owned())
+    } else {
+        remote::hub::model_file(name, FILE)
     }
 }

@@ -13,7 +13,7 @@ use super::{
 };
 
 /// `--skip-filters` accepts these reasons in addition to those in the module `filters`.
-const FURTHER_SKIPPABLE_REASONS: [Reason; 10] = [
+const FURTHER_SKIPPABLE_REASONS: [Reason; 11] = [
     Reason::Buggy,
     Reason::FailsOwnTest,
     Reason::NeedsObjects,
@@ -22,6 +22,7 @@ const FURTHER_SKIPPABLE_REASONS: [Reason; 10] = [
     Reason::WeakTests,
     Reason::NoQuestion,
     Reason::PromptTooLong,
+    Reason::ControlToken,
     Reason::Unreviewed,
     Reason::AnswerMismatch,
 ];

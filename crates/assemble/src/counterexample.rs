@@ -42,7 +42,7 @@ pub fn with_counterexample(
     let prompt = extended_prompt(sample, &candidate, &selection.shown, assembler);
 
     let design = SampleDesign { given: sample.given.clone(), selection, mutants: facts.mutants, episodes_only: false };
-    finish(Sample { prompt, ..sample.clone() }, &candidate, design, &assembler.settings).ok()
+    finish(Sample { prompt, tokens: None, ..sample.clone() }, &candidate, design, &assembler.settings).ok()
 }
 
 /// Returns the examples of the sample, followed by the new counterexamples that a sample may contain.

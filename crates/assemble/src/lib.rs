@@ -70,5 +70,5 @@ mod wording;
 pub use assembler::{Assembler, OfVariants};
 pub use counterexample::with_counterexample;
 pub use provenance::{LICENCE_COLUMNS, provenance};
-pub use samples::assemble;
+pub use samples::{assemble, control_token_of};
 pub use settings::{AnswerForm, AssembleSettings, Format, Names, ShownRange, Task};

@@ -21,7 +21,28 @@ use super::{
 };
 
 /// Makes samples from an executed function, or rejects it. The result depends only on the arguments.
-pub fn assemble(mut executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
+pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
+    let function = executed.collected().clone();
+    let mut samples = samples_of(executed, assembler)?;
+    for sample in &mut samples {
+        sample.is_for_validation = function.validation;
+    }
+
+    if !assembler.skips(Reason::ControlToken)
+        && let Some(token) = samples.iter().find_map(control_token_of)
+    {
+        let rejection = Rejection::of(&function, Reason::ControlToken, format!("a sample contains {token}"));
+        return Err(Box::new(rejection));
+    }
+    Ok(samples)
+}
+
+/// Returns a control token of a chat template that the prompt or the answer contains.
+pub fn control_token_of(sample: &Sample) -> Option<&str> {
+    [&sample.prompt, &sample.completion].into_iter().find_map(|text| markup::control_token_in(text))
+}
+
+fn samples_of(mut executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec<Sample>, Box<Rejection>> {
     reject_if_verdict_is_missing(&executed, assembler)?;
 
     if executed.variants.is_some() {
@@ -134,7 +155,7 @@ fn assemble_mended(
     assembler: &Assembler,
 ) -> Result<Vec<Sample>, Box<Rejection>> {
     if assembler.mends()
-        && let Ok(mut samples) = assemble(mended, assembler)
+        && let Ok(mut samples) = samples_of(mended, assembler)
     {
         for sample in &mut samples {
             sample.traits.mended = true;
@@ -143,7 +164,7 @@ fn assemble_mended(
         return Ok(samples);
     }
 
-    assemble(original, assembler)
+    samples_of(original, assembler)
 }
 
 /// A reviewer's verdict goes first, because it says more.

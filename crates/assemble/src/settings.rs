@@ -172,7 +172,8 @@ pub struct AssembleSettings {
     #[arg(long, value_enum, default_value_t = Format::Parquet)]
     pub format: Format,
     /// Write prompts and completions as lists of messages, for models with a chat template
-    #[arg(long)]
+    #[arg(long, num_args = 0..=1, require_equals = true, default_value_t = false, default_missing_value = "true")]
+    #[arg(action = clap::ArgAction::Set, value_name = "BOOL", hide_default_value = true, hide_possible_values = true)]
     pub chat: bool,
     /// Whether samples also have the columns `output` and `messages`. This is no flag: only a stored run has it.
     #[arg(skip)]
@@ -211,7 +212,8 @@ pub struct AssembleSettings {
     #[arg(long, value_enum)]
     pub answer: Option<AnswerForm>,
     /// Keep docstrings in the answer
-    #[arg(long)]
+    #[arg(long, num_args = 0..=1, require_equals = true, default_value_t = false, default_missing_value = "true")]
+    #[arg(action = clap::ArgAction::Set, value_name = "BOOL", hide_default_value = true, hide_possible_values = true)]
     pub docstrings: bool,
     /// Which name a function has in its samples
     #[arg(long, value_enum, default_value_t = Names::Auto)]
@@ -300,6 +302,35 @@ impl AssembleSettings {
         identity["answer"] = json!(self.answer_form());
         identity["wording"] = json!(wording_hash);
         identity
+    }
+
+    /// Takes the value of the `run` for each flag that is not `given`, unless it does not fit the format.
+    ///
+    /// # Errors
+    /// As for [`Self::from_identity`].
+    pub fn starting_from(&self, run: &Map<String, Value>, given: impl Fn(&str) -> bool) -> serde_json::Result<Self> {
+        let mut of_run = Self::from_identity(run)?.without_retired();
+        of_run.wording = run.get("wording_file").and_then(Value::as_str).map(PathBuf::from);
+
+        // A run stores a value for `--answer` even if the user gave none. That value must follow the other settings.
+        let stored_answer = of_run.answer.take();
+        of_run.answer = stored_answer.filter(|answer| *answer != of_run.answer_form());
+
+        let mut merged = json!(of_run);
+        for (name, value) in json!(self).as_object().into_iter().flatten() {
+            if given(&name.replace('_', "-")) {
+                merged[name] = value.clone();
+            }
+        }
+        let mut merged: Self = serde_json::from_value(merged)?;
+
+        let is_reference = merged.format == Format::Reference;
+        merged.chat &= !is_reference || given("chat");
+        merged.keep_raw &= is_reference || given("keep-raw");
+        merged.for_eval &= is_reference || given("for-eval");
+        merged.wording_text = merged.wording_text.filter(|_| !given("wording"));
+        merged.skip_filters.retain(|name| !name.is_empty());
+        Ok(merged)
     }
 
     /// Reads the settings back from their [`Self::identity`]. A setting that the identity lacks gets its default.

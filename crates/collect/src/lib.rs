@@ -48,3 +48,4 @@ pub use origin::names::unknown_license;
 pub use parsing::benchmarks::{Benchmarks, Overlap};
 pub use reading::record::read_function;
 pub use settings::{CollectProfile, CollectSettings, Files};
+pub use surroundings::secrets::has_secret;

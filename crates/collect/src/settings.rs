@@ -116,11 +116,14 @@ pub struct CollectSettings {
     /// index on disk; docs/scaling.md has its size
     #[arg(long, value_name = "SIMILARITY", value_parser = runtime::usage::share)]
     pub near_duplicates: Option<f64>,
-    /// Put this share of the functions into a split of their own, `validation`. Similar functions are in the same split, and
-    /// a function that is similar to functions of both is rejected. Keeps an index on disk, like
-    /// --near-duplicates
+    /// Put this share of the functions into a split of their own, `validation`. Similar functions are in the same split. A function is
+    /// rejected if one in the other split is similar, or has the same results. Keeps an index on disk, like --near-duplicates
     #[arg(long, value_name = "SHARE", value_parser = runtime::usage::share)]
     pub validation: Option<f64>,
+    /// With --validation, keep the functions of a repository in one split
+    #[arg(long, requires = "validation")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub by_repository: bool,
     /// Stop after this many collected functions
     #[arg(long, value_name = "N")]
     pub max_functions: Option<u64>,

@@ -147,7 +147,8 @@ impl EvalCommand<'_> {
         let mut splits = Vec::new();
         let mut ids = HashSet::new();
         for row in dataset.samples().take(self.max_items()) {
-            let (task, is_for_validation) = row?;
+            let task = row?;
+            let is_for_validation = task.is_for_validation;
 
             // Answers from `--completions` are matched to tasks by id, so with that flag the ids must be distinct.
             let is_new_id = ids.insert(task.id.clone());

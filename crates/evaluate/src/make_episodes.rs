@@ -68,8 +68,8 @@ pub(crate) fn make_episodes(settings: &EpisodeSettings, out: &mut impl Write) ->
     let mut seen_functions = HashSet::new();
 
     for sample in dataset.samples() {
-        let (sample, is_for_validation) = sample?;
-        let reason_to_leave_out = if is_for_validation && has_training_split {
+        let sample = sample?;
+        let reason_to_leave_out = if sample.is_for_validation && has_training_split {
             Some(validation_reason(&dataset))
         } else {
             objection_to(&sample)
@@ -191,7 +191,7 @@ fn row_of(sample: Sample, examples: Option<usize>, calls: u32, checks: Option<u3
     let prompt = prompt(&sample, calls, checks).map_err(|error| (sample.id.clone(), error.to_string()))?;
     let request = json!({ "input": [{ "role": "user", "content": prompt }], "tools": tools(calls, checks) });
     let columns = [("responses_create_params", request), ("max_calls", calls.into()), ("max_checks", checks.into())];
-    let mut sample = Sample { prompt, ..sample };
+    let mut sample = Sample { prompt, tokens: None, ..sample };
     sample.published.extend(columns.map(|(name, value)| (name.to_owned(), value)));
 
     // Validate the row by parsing it again, as the command `serve` would.

@@ -81,14 +81,19 @@ impl ExportCommand {
     fn export(&self, datasets: &[Dataset], staging: &Path, out: &Path) -> Result<(), Failure> {
         let train = self.write_split(datasets, ExportSplit::Train, staging)?;
         let validation = self.write_split(datasets, ExportSplit::Validation, staging)?;
-        if train + validation == 0 {
+        if train == 0 && validation > 0 {
+            return Err(Failure::Usage(format!(
+                "all {validation} samples are held out for validation, so nothing is left to train on; add a dataset with training samples"
+            )));
+        }
+        if train == 0 {
             return Err(Failure::Usage("the input has no samples that are fit for training".into()));
         }
         print_note!("{train} tasks for training and {validation} for validation are in {}", self.out.display());
 
         let sizes = SplitSizes { train, validation };
         let instructions = match self.trainer {
-            Trainer::Slime => slime::instructions(sizes, out),
+            Trainer::Slime => slime::instructions(out),
             Trainer::Verl => {
                 verl::write_settings(sizes, staging, out)?;
                 verl::instructions(out)

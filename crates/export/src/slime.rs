@@ -10,7 +10,7 @@ use dataset::input::Dataset;
 use runtime::{command::shell_word, error::Failure};
 use serde_json::json;
 
-use crate::tasks::{ExportSplit, SplitSizes, TaskCounts, label, messages, write_each_task};
+use crate::tasks::{ExportSplit, TaskCounts, label, messages, write_each_task};
 
 /// Writes the tasks of one split.
 pub fn write_tasks(file: File, datasets: &[Dataset], split: ExportSplit) -> Result<TaskCounts, Failure> {
@@ -27,8 +27,8 @@ pub fn write_tasks(file: File, datasets: &[Dataset], split: ExportSplit) -> Resu
 }
 
 /// Says how to train with the files in `out`.
-pub fn instructions(sizes: SplitSizes, out: &Path) -> String {
-    let data = shell_word(&out.join(if sizes.train > 0 { "train.jsonl" } else { "validation.jsonl" }));
+pub fn instructions(out: &Path) -> String {
+    let data = shell_word(&out.join("train.jsonl"));
     format!(
         "Start `case2code serve`, and give slime these flags:\n  --prompt-data {data} --input-key prompt \
          --label-key label --apply-chat-template --rm-type remote_rm --rm-url http://127.0.0.1:8080/slime\n"

@@ -53,8 +53,8 @@ pub fn write_each_task(
 
     let mut counts = TaskCounts::default();
     for row in datasets.iter().flat_map(Dataset::samples) {
-        let (sample, is_for_validation) = row?;
-        if is_for_validation != wants_validation {
+        let sample = row?;
+        if sample.is_for_validation != wants_validation {
             continue;
         }
         if sample.traits.episodes_only && !sample.is_episode() {

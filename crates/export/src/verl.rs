@@ -42,7 +42,14 @@ pub fn write_tasks(file: File, datasets: &[Dataset], split: ExportSplit) -> Resu
 /// Writes the settings to `staging`, for files that will be in `out`.
 pub fn write_settings(sizes: SplitSizes, staging: &Path, out: &Path) -> std::io::Result<()> {
     fs::write(staging.join("tools.yaml"), tools_file())?;
-    fs::write(staging.join("case2code.yaml"), settings_file(sizes, out))
+    fs::write(staging.join("case2code.yaml"), settings_file(sizes, &experiment_name(staging, out)?, out))
+}
+
+/// Returns a name that differs for another folder or other tasks. verl resumes from any checkpoint that has its name.
+fn experiment_name(staging: &Path, out: &Path) -> std::io::Result<String> {
+    let mut hasher = blake3::Hasher::new();
+    hasher.update(out.as_os_str().as_encoded_bytes()).update_reader(File::open(staging.join("train.parquet"))?)?;
+    Ok(format!("export-{:.12}", hasher.finalize().to_hex()))
 }
 
 /// Says how to train with the files in `out`.
@@ -79,26 +86,25 @@ fn tools_file() -> String {
     format!("{:#}\n", json!({ "tools": tools }))
 }
 
-/// The text of `case2code.yaml`. It has the paths that the files will have once they are moved to `out`. If one split
-/// has no tasks, the file of the other one takes its place.
-fn settings_file(sizes: SplitSizes, out: &Path) -> String {
-    let has_train = sizes.train > 0;
+/// The text of `case2code.yaml`. It has the paths that the files will have once they are moved to `out`. verl needs a file
+/// for validation, so that for training takes the place of a missing one.
+fn settings_file(sizes: SplitSizes, name: &str, out: &Path) -> String {
     let has_validation = sizes.validation > 0;
     let quoted_path = |name: &str| json!(out.join(name)).to_string();
 
     // verl drops tasks whose prompts are too long, and the rest must still fill a batch. So a batch has at most half of
     // the tasks, and at most 64. The size is rounded down to a power of two, which suits the usual numbers of GPUs.
-    let training_tasks = if has_train { sizes.train } else { sizes.validation };
-    let max_batch_size = (training_tasks / 2).clamp(1, 64);
+    let max_batch_size = (sizes.train / 2).clamp(1, 64);
     let batch_size = 1_u64 << max_batch_size.ilog2();
 
     VERL_SETTINGS
+        .replace("$NAME", name)
         .replace("$BATCH", &batch_size.to_string())
         .replace("$MINI_BATCH", &batch_size.min(32).to_string())
         .replace("$TEST_FREQ", if has_validation { "50" } else { "-1" })
-        .replace("$TRAIN", &quoted_path(if has_train { "train.parquet" } else { "validation.parquet" }))
+        .replace("$TRAIN", &quoted_path("train.parquet"))
         .replace("$VALIDATION", &quoted_path(if has_validation { "validation.parquet" } else { "train.parquet" }))
-        .replace("$VALIDATES", &(has_train && has_validation).to_string())
+        .replace("$VALIDATES", &has_validation.to_string())
         .replace("$TOOLS", &quoted_path("tools.yaml"))
 }
 

@@ -36,6 +36,10 @@ reward:
     name: compute_score
 
 trainer:
+  project_name: case2code
+  experiment_name: $NAME
+  # verl resumes from what it finds here. So each export and each model has a folder of its own.
+  default_local_dir: checkpoints/${trainer.experiment_name}/${actor_rollout_ref.model.path}
   total_epochs: 1 # verl's default is 30
   save_freq: 50 # steps; it also saves after the last one. verl's default saves no model
   max_actor_ckpt_to_keep: 2

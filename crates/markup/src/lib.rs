@@ -9,6 +9,7 @@
 //! stand anywhere and may be missing, so that a right answer wins in any form.
 
 pub mod blocks;
+mod control_tokens;
 pub mod fences;
 pub mod lexing;
 mod marks;
@@ -17,6 +18,7 @@ mod turns;
 use std::borrow::Cow;
 
 pub use blocks::SplitAnswer;
+pub use control_tokens::control_token_in;
 pub use marks::opening_of_thoughts;
 pub use turns::BETWEEN_TURNS;
 

@@ -11,6 +11,9 @@ use crate::{
 /// Columns of an input row that are copied to the sample as they are: licence, repository, path.
 pub type Meta = Map<String, serde_json::Value>;
 
+/// The keys of [`Meta`] that may name the repository, the best first.
+pub const REPOSITORY_KEYS: [&str; 3] = ["repo_url", "repo_name", "max_stars_repo_name"];
+
 /// The arguments of one call: the name and the Python source of each, in order. Positional arguments are one list with
 /// the name `*`, and an unpacked dict has the name `**`.
 pub type Call = Vec<(String, String)>;

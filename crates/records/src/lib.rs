@@ -42,13 +42,13 @@ pub use execution::{
     Effects, Execution, Limit, Mark, Mutant, MutantKind, Outcome, PROCESS_ENDED, QuestionChecks, RaisedError,
     SandboxInfo,
 };
-pub use function::{Call, Extraction, Function, KnownCall, Meta, Origin, RawCode};
+pub use function::{Call, Extraction, Function, KnownCall, Meta, Origin, REPOSITORY_KEYS, RawCode};
 pub use inputs::{GeneratedInputs, Generation, Method, RepairRequest, WriteMethod};
 pub use lines::{FilterCounts, line, read_record};
 pub use outcome::{ItemOutcome, StageDecision};
 pub use record::{MessageBody, Record, RecordType};
 pub use rejection::{FlagCounts, RawRejection, Rejection};
-pub use sample::{Difficulty, Example, Measures, Sample, Traits, text_or_messages};
+pub use sample::{Difficulty, Example, Measures, Sample, Traits, split_name, text_or_messages};
 pub use skipped_rows::SkippedRows;
 pub use unread::UnreadFiles;
 

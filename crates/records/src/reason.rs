@@ -137,7 +137,8 @@ reasons! {
     /// An earlier function has the same code and context, apart from comments, docstrings and layout. Unless the function is
     /// short, the names of its variables and fields may differ too.
     Collect Duplicate "duplicate",
-    /// An earlier function has nearly the same code. It is in the same file, or `--near-duplicates` has found it.
+    /// An earlier function has nearly the same code. It is in the same file, or `--near-duplicates` has found it. With
+    /// `--validation`, a function in the other split is similar, or has the same results.
     Collect NearDuplicate "near_duplicate",
 
     // Of several answers without inputs, `worker-llm` keeps the one whose reason comes last here.
@@ -218,6 +219,9 @@ reasons! {
     Assemble NoQuestion "no_question",
     /// The rendered prompt is longer than 32,768 characters.
     Assemble PromptTooLong "prompt_too_long",
+    /// The prompt or the answer contains a control token of a chat template, such as `<|im_end|>`. A tokenizer would
+    /// take it for the end of a turn.
+    Assemble ControlToken "control_token",
     /// The sample's own answer fails its examples. That is a bug in case2code, so please report it.
     Assemble AnswerMismatch "answer_mismatch",
     /// `solve` cannot score answers to the sample.

@@ -51,6 +51,12 @@ pub struct Sample {
     /// What is known about the function and the answer. These are fields of the row as well.
     #[serde(flatten)]
     pub traits: Traits,
+    /// Whether the sample is held out from training. The column is called `split`.
+    #[serde(default, rename = "split", serialize_with = "write_split", deserialize_with = "is_validation")]
+    pub is_for_validation: bool,
+    /// The number of tokens in the prompt and the completion, if `select --tokenizer` has counted them.
+    #[serde(default)]
+    pub tokens: Option<u32>,
     /// See [`super::RawCode::meta`].
     #[serde(default)]
     pub meta: Meta,
@@ -124,6 +130,19 @@ fn without_variant(id: &str) -> &str {
 /// The default for a row without the column `task`.
 fn induction() -> String {
     "induction".to_owned()
+}
+
+/// The name of a split, as the library `datasets` has it.
+pub fn split_name(is_for_validation: bool) -> &'static str {
+    if is_for_validation { "validation" } else { "train" }
+}
+
+fn write_split<S: Serializer>(is_for_validation: &bool, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(split_name(*is_for_validation))
+}
+
+fn is_validation<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
+    Ok(Value::deserialize(deserializer)? == split_name(true))
 }
 
 /// Writes the column `completion`. The field is flattened so that it can be read from two columns, and serde expects a

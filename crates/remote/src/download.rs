@@ -5,6 +5,7 @@
 //! - `HASH/NAME/`: a copy of some files. `HASH` stands for their URLs and versions, so changed files get a new copy.
 //! - `files/HASH`: a hard link to each downloaded file, through which the copies share their files.
 //! - `last-HASH`: a symbolic link to the last copy of a URL.
+//! - `models--OWNER--NAME/`: see [`hub::model_file`].
 //!
 //! Each part of a run keeps its status and a backup of its state in `parts/`.
 
@@ -74,7 +75,7 @@ pub fn local_path(argument: &Path, needed: Needed) -> Result<PathBuf, Failure> {
     Ok(path)
 }
 
-fn cache_folder() -> PathBuf {
+pub(crate) fn cache_folder() -> PathBuf {
     let user_cache = match std::env::var_os("XDG_CACHE_HOME") {
         Some(folder) if !folder.is_empty() => PathBuf::from(folder),
         _ => std::env::home_dir().map(|home| home.join(".cache")).unwrap_or_default(),

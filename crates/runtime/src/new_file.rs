@@ -2,7 +2,8 @@
 
 use std::{
     fs::{self, File},
-    io::{self, BufWriter, ErrorKind, Write},
+    io::{self, BufWriter, ErrorKind, Seek as _, Write},
+    os::unix::fs::FileExt as _,
     path::{Path, PathBuf},
 };
 
@@ -42,6 +43,13 @@ impl NewFile {
         let copy = Self::in_folder(folder)?;
         fs::copy(original, copy.writer.get_ref())?;
         Ok(copy)
+    }
+
+    /// Replaces as many written bytes as `bytes` has, so that `kept` bytes remain after them.
+    pub fn overwrite_near_end(&mut self, bytes: &[u8], kept: u64) -> io::Result<()> {
+        let size = self.writer.stream_position()?;
+        let start = size.checked_sub(kept + bytes.len() as u64).ok_or(ErrorKind::InvalidInput)?;
+        self.writer.get_ref().as_file().write_all_at(bytes, start)
     }
 
     /// Waits until the content is on disk. Returns its size in bytes.

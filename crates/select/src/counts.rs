@@ -5,7 +5,7 @@ use std::{
     fmt,
 };
 
-use records::Sample;
+use records::{Sample, split_name};
 use serde::{Deserialize, Serialize};
 
 /// What has become of the samples that were read.
@@ -24,6 +24,10 @@ pub struct SelectionCounts {
     pub samples: u64,
     /// Kept samples in the validation split.
     pub validation: u64,
+    /// The size of each task in each split.
+    pub sizes: BTreeMap<String, BTreeMap<String, Size>>,
+    /// The name of the tokenizer that has measured the lengths. Without one, they are in characters.
+    pub tokenizer: Option<String>,
     /// Kept samples that got another id.
     pub renamed: u64,
     /// Kept samples that a model has reviewed.
@@ -33,7 +37,7 @@ pub struct SelectionCounts {
     /// Kept samples whose file or model has an absolute path as its name.
     #[serde(skip)]
     pub with_local_path: u64,
-    /// Samples that `--max-per-repository` could not limit.
+    /// Kept samples whose repository a flag needs, and is unknown.
     #[serde(skip)]
     pub without_repository: u64,
     /// Kept samples that are variants.
@@ -53,6 +57,15 @@ pub struct SelectionCounts {
     pub answers: u64,
 }
 
+/// How much there is of some samples.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct Size {
+    /// Their number.
+    pub samples: u64,
+    /// The sum of their lengths.
+    pub length: u64,
+}
+
 /// What one condition has removed.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Removal {
@@ -62,6 +75,9 @@ pub struct Removal {
     pub rows: u64,
     /// The number of removed samples that have no value in a column that is used in the condition.
     pub without_value: u64,
+    /// Whether no flag has asked for the condition. It is then reported only if it has removed a sample.
+    #[serde(skip)]
+    pub(crate) is_unasked: bool,
 }
 
 impl Removal {
@@ -78,9 +94,14 @@ impl Removal {
 
 impl SelectionCounts {
     /// Counts a sample that is kept under this id.
-    pub fn add(&mut self, sample: &Sample, id: &str, is_for_validation: bool, model_of_run: Option<&str>) {
+    pub(crate) fn add(&mut self, sample: &Sample, id: &str, length: u32, model_of_run: Option<&str>) {
+        let of_task = self.sizes.entry(sample.task.clone()).or_default();
+        let size = of_task.entry(split_name(sample.is_for_validation).into()).or_default();
+        size.samples += 1;
+        size.length += u64::from(length);
+
         self.samples += 1;
-        self.validation += u64::from(is_for_validation);
+        self.validation += u64::from(sample.is_for_validation);
         self.renamed += u64::from(sample.id != id);
         if sample.traits.switched_code.is_some() {
             self.variants += 1;
@@ -93,13 +114,40 @@ impl SelectionCounts {
         self.with_local_path += u64::from(id.starts_with('/') || model.starts_with('/'));
         self.reviewed += u64::from(sample.traits.reviewed);
     }
+
+    /// Completes the counts of kept samples with those of what was read and removed.
+    pub(crate) fn with_reading(self, Self { items, inputs, removed, repeated_with_answers, .. }: Self) -> Self {
+        Self { items, inputs, removed, repeated_with_answers, ..self }
+    }
+
+    /// The sum of the lengths of the kept samples.
+    pub(crate) fn length(&self) -> u64 {
+        self.sizes.values().flat_map(BTreeMap::values).map(|size| size.length).sum()
+    }
+
+    /// Returns a Markdown table with the size of each task in each split.
+    pub(crate) fn table_of_sizes(&self) -> String {
+        let unit = if self.tokenizer.is_some() { "tokens" } else { "characters" };
+        let total = self.length();
+        let row = |task: &str, split: &str, Size { samples, length }: Size| {
+            let percent = 100.0 * length as f64 / total.max(1) as f64;
+            format!("| {task:<9} | {split:<10} | {samples:>9} | {length:>12} | {percent:>5.1}% |\n")
+        };
+
+        let mut table = format!("| task      | split      |   samples | {unit:>12} |  share |\n");
+        table += "| --------- | ---------- | --------: | -----------: | -----: |\n";
+        for (task, by_split) in &self.sizes {
+            table.extend(by_split.iter().map(|(split, size)| row(task, split, *size)));
+        }
+        table + &row("all", "all", Size { samples: self.samples, length: total })
+    }
 }
 
 impl fmt::Display for SelectionCounts {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { items, samples, validation, renamed, sft_rows, dpo_rows, answers, .. } = self;
         write!(f, "{items} samples = {samples} kept ({validation} for validation) + {} removed", items - samples)?;
-        for Removal { condition, rows, without_value } in &self.removed {
+        for Removal { condition, rows, without_value, .. } in &self.removed {
             write!(f, "\n  {rows:>7}  {condition}")?;
             if *without_value > 0 {
                 write!(f, " ({without_value} have no value in a column that it names)")?;
@@ -118,7 +166,7 @@ impl fmt::Display for SelectionCounts {
         if self.without_repository > 0 {
             write!(
                 f,
-                "\n{} samples name no repository in `meta`, so --max-per-repository has not limited them",
+                "\n{} samples name no repository in `meta`, so they are neither limited nor kept together by repository",
                 self.without_repository
             )?;
         }

@@ -1,5 +1,6 @@
 //! Short hashes by which samples are recognised.
 
+use dataset::output::credits;
 use extraction::{CanonicalFunction, Fingerprint};
 use records::Sample;
 
@@ -11,6 +12,21 @@ pub(crate) fn hash(texts: &[&str]) -> u64 {
         hasher.update(text.as_bytes()).update(&[0xff]);
     }
     u64::from_le_bytes(*hasher.finalize().as_bytes().first_chunk().expect("a hash has 32 bytes"))
+}
+
+/// A random number that depends only on its `purpose`, the seed and an id.
+pub(crate) fn lot(purpose: &str, seed: u64, id: &str) -> u64 {
+    hash(&[purpose, &seeded(id, seed)])
+}
+
+/// Adds the seed to an id, unless it is the default.
+pub(crate) fn seeded(id: &str, seed: u64) -> String {
+    if seed == 0 { id.to_owned() } else { format!("{id} {seed}") }
+}
+
+/// A hash of the repository of a sample, if that is known.
+pub(crate) fn repository_of(sample: &Sample) -> Option<u64> {
+    Some(hash(&["repository", &credits::repository_of(&sample.meta)?]))
 }
 
 /// A hash of the function of a sample. It is the same for all its variants, and with masked or mended code.

@@ -1,6 +1,7 @@
 //! Writes the samples that are kept, and the rows that belong to them in the tables of `solve`.
 
 use std::{
+    borrow::Cow,
     collections::HashMap,
     fs::File,
     io::{BufWriter, Write},
@@ -12,14 +13,15 @@ use dataset::{
     output::{
         Format, Layout, ShardFileWriter,
         answers::{Demonstration, Preference, ScoredAnswer, Transcript},
+        documents::Document,
         episodes, read,
-        rows::Row,
+        rows::{Row, stored_texts},
     },
 };
 use records::{Difficulty, Sample};
 use runtime::output_folder::numbered_files;
 
-use crate::{SelectionCounts, hashes::hash};
+use crate::{SelectSettings, SelectionCounts, hashes::hash};
 
 /// The number of rows in a file. At this size, even 100 million samples need only 10,000 files.
 const SHARD_ROWS: u64 = 10_000;
@@ -66,13 +68,16 @@ pub struct SelectionWriter {
     answers: Vec<SplitWriter<ScoredAnswer>>,
     /// The rows of episodes go into one file, in place of `samples`.
     episodes: Option<BufWriter<File>>,
+    /// With `--format text`, these take the place of all other tables.
+    documents: Option<Vec<SplitWriter<Document>>>,
     /// If the current input has answers of `solve`: its folder, and the ids that have been kept of it.
     solved: Option<(PathBuf, KeptIds)>,
 }
 
 impl SelectionWriter {
     /// Begins the tables in the folder `out`.
-    pub fn new(out: &Path, layout: Layout, has_episodes: bool) -> anyhow::Result<Self> {
+    pub fn new(out: &Path, layout: Layout, inputs: &[Dataset], settings: &SelectSettings) -> anyhow::Result<Self> {
+        let has_episodes = inputs.iter().any(Dataset::has_episodes);
         let answer_format = if layout.format == Format::Parquet { Format::Parquet } else { Format::Jsonl };
         let answer_layout = answer_format.into();
         let episodes = if has_episodes { Some(BufWriter::new(File::create(out.join(episodes::FILE))?)) } else { None };
@@ -80,6 +85,7 @@ impl SelectionWriter {
         Ok(Self {
             layout,
             episodes,
+            documents: settings.writes_documents().then(|| SplitWriter::of_splits(out, layout)),
             samples: SplitWriter::of_splits(out, layout),
             demonstrations: SplitWriter::of_splits(out, answer_layout),
             preferences: SplitWriter::of_splits(out, answer_layout),
@@ -91,11 +97,11 @@ impl SelectionWriter {
 
     pub(crate) fn begin_input(&mut self, input: &Dataset) {
         let folder = input.folder.clone().filter(|folder| folder.join(ScoredAnswer::FOLDERS[0]).is_dir());
-        self.solved = folder.map(|folder| (folder, KeptIds::new()));
+        self.solved = folder.filter(|_| self.documents.is_none()).map(|folder| (folder, KeptIds::new()));
     }
 
     /// Writes a sample under this id.
-    pub fn add(&mut self, mut sample: Sample, id: String, is_for_validation: bool) -> anyhow::Result<()> {
+    pub fn add(&mut self, mut sample: Sample, id: String) -> anyhow::Result<()> {
         if let Some((_, kept)) = &mut self.solved {
             let new_id = if sample.id == id { None } else { Some(id.as_str().into()) };
             kept.insert(hash(&[&sample.id]), new_id);
@@ -110,12 +116,17 @@ impl SelectionWriter {
         if let Some(file) = &mut self.episodes {
             return Ok(writeln!(file, "{}", episodes::episode_row(&sample))?);
         }
-        // A prompt that was read from chat messages has lost its last line break, which a plain prompt needs.
-        if self.layout.format != Format::Reference && !sample.prompt.ends_with('\n') {
-            sample.prompt.push('\n');
-        }
+
         // The writer of the training split is at index 0, and that of the validation split at 1.
-        self.samples[usize::from(is_for_validation)].add(sample)
+        let split = usize::from(sample.is_for_validation);
+        if let Some(documents) = &mut self.documents {
+            return documents[split].add(Document::of(&sample));
+        }
+
+        if let [Cow::Owned(prompt), _] = stored_texts(&sample, self.layout) {
+            sample.prompt = prompt;
+        }
+        self.samples[split].add(sample)
     }
 
     /// Copies the rows of the current input that belong to its kept samples.
@@ -133,6 +144,7 @@ impl SelectionWriter {
         if let Some(file) = self.episodes.take() {
             file.into_inner().map_err(std::io::Error::from)?.sync_all()?;
         }
+        self.documents.iter_mut().flatten().try_for_each(SplitWriter::finish)?;
         self.samples.iter_mut().try_for_each(SplitWriter::finish)?;
         self.demonstrations.iter_mut().try_for_each(SplitWriter::finish)?;
         self.preferences.iter_mut().try_for_each(SplitWriter::finish)?;

@@ -7,7 +7,7 @@ use dataset::output::{
     Layout, benchmarks, card,
     counts::{RunCounts, is_snapshot},
     credits::Credits,
-    pages,
+    documents, pages,
     recipes::recipe,
     report::with_samples,
 };
@@ -38,16 +38,24 @@ pub fn card(
     let writers = run.counts.by_model.iter().map(|(model, count)| format!("`{model}` ({count} samples)"));
     let training = if inputs.iter().any(Dataset::has_episodes) {
         "`episodes.jsonl` has the rows for `case2code.episodes`.\n".to_owned()
+    } else if has_documents(run) {
+        "The column `text` is for pre-training. `datasets` loads this folder, and datatrove's `JsonlReader` reads `data/`.\n"
+            .to_owned()
     } else {
         card::for_trl(layout)
     };
+    let tokenizer = run.counts.tokenizer.iter().map(|name| {
+        format!("\nThe tokens are those of `{name}`, without special tokens and without a chat template.\n")
+    });
 
     let text = format!(
         "\n# Case2Code samples\n\nEach sample shows what a Python function returns for some inputs and asks for the function. All \
          outputs were recorded by\nrunning the function in a sandbox. A model has reviewed {reviewed} of the {samples} \
-         samples.\n\n## How they were made\n\nThe inputs are by {}.\n\n{}\nThey were selected like this:\n\n```\n{}\n```\n\n\
+         samples.\n\n## Size\n\n{}{}\n## How they were made\n\nThe inputs are by {}.\n\n{}\nThey were selected like this:\n\n```\n{}\n```\n\n\
          ## Training\n\n{training}{answers}\n\
          `PATH` is this folder. `run.json` contains the settings and counts, and `report.html` explains them.\n",
+        run.counts.table_of_sizes(),
+        String::from_iter(tokenizer),
         Vec::from_iter(writers).join(", "),
         crate::sources::list(&run.identity),
         run.counts,
@@ -94,5 +102,10 @@ pub fn report(run: &Manifest<SelectionCounts>, out: &Path) -> anyhow::Result<Str
     }
     let values =
         json!({ "counts": run.counts, "funnel": funnel, "identity": serde_json::to_string_pretty(&run.identity)? });
-    pages::render(include_str!("report.html"), &with_samples(values, out)?)
+    let values = if has_documents(run) { values } else { with_samples(values, out)? };
+    pages::render(include_str!("report.html"), &values)
+}
+
+fn has_documents(run: &Manifest<SelectionCounts>) -> bool {
+    run.identity.format == documents::FORMAT
 }

@@ -43,7 +43,7 @@ impl PassRates {
 
     fn add_solved(&mut self, folder: &Path) -> Result<(), Failure> {
         for row in Dataset::open_finished(folder)?.samples() {
-            let (sample, _) = row?;
+            let sample = row?;
             let Some(Difficulty { attempts, pass_rate, .. }) = sample.difficulty else {
                 return Err(Failure::Usage(format!("--pass-rates {}: it is no output of `solve`", folder.display())));
             };

@@ -7,15 +7,16 @@ use std::cell::LazyCell;
 
 use collect::Benchmarks;
 use dataset::{
-    input::{self, Condition, ConditionResult, Dataset, SPLIT},
-    output::{Layout, rows::Row as _},
+    input::{self, Condition, ConditionResult, Dataset},
+    output::{Layout, documents::Document, rows::Row as _},
 };
 use records::Sample;
 use runtime::{error::Failure, output_folder::SampleFiles, random::Random};
 
 use crate::{
-    SelectSettings,
+    SelectSettings, compat,
     counts::Removal,
+    hashes::seeded,
     sources::public_name,
     twins::{SampleKeys, SampleSet},
 };
@@ -26,19 +27,26 @@ pub(crate) struct Screens {
 }
 
 enum Screen {
-    /// Keeps this share of the functions.
-    Sample(f64),
+    /// Keeps this share of the functions, with this seed.
+    Sample(f64, u64),
+    /// Keeps these tasks.
+    Tasks(Vec<String>),
+    /// Keeps the samples from which documents can be made.
+    Documents,
     Where(Condition),
     /// An excluded dataset with its name. It has two steps: one for its samples, and one for their twins.
     Exclude(String, SampleSet),
     Benchmarks(Benchmarks),
-    /// Removes training samples that another input has in its validation split.
-    OtherValidation(Vec<ValidationSplit>),
+    /// Removes training samples that a validation split has. Its steps are for another dataset's split, and for their own.
+    Validation(Vec<ValidationSplit>),
+    /// Checks the samples of older releases by today's rules, which are given for each input. It has a step for each rule.
+    OlderSamples(Vec<compat::Rules>),
 }
 
 /// The validation split of one input.
 struct ValidationSplit {
-    /// The positions of all inputs that belong to the same dataset. Their samples are not checked against this split.
+    /// The positions of all inputs that belong to the same dataset. Only the behaviours of their samples are checked
+    /// against this split.
     same_dataset: Vec<usize>,
     samples: SampleSet,
 }
@@ -60,9 +68,12 @@ impl Screens {
         let standard =
             Sample::columns(Layout { has_difficulty, ..Layout::default() }).into_iter().map(|column| column.name);
         let added = inputs.iter().flat_map(|input| &input.columns).map(String::as_str);
-        let columns: Vec<&str> = standard.chain(added).chain([SPLIT]).collect();
+        let columns: Vec<&str> = standard.chain(added).collect();
 
-        let mut screens = Vec::from_iter(settings.sample.map(Screen::Sample));
+        let seed = settings.seed.unwrap_or_default();
+        let mut screens = Vec::from_iter(settings.sample.map(|share| Screen::Sample(share, seed)));
+        screens.extend(settings.shares.iter().map(|shares| Screen::Tasks(shares.names().map(str::to_owned).collect())));
+        screens.extend(settings.writes_documents().then_some(Screen::Documents));
         for text in &settings.conditions {
             screens.push(Screen::Where(Condition::new(text, &columns).map_err(|problem| invalid(text, &problem))?));
         }
@@ -80,31 +91,40 @@ impl Screens {
 
         let splits = validation_splits(inputs)?;
         if !splits.is_empty() {
-            screens.push(Screen::OtherValidation(splits));
+            screens.push(Screen::Validation(splits));
         }
+        screens.push(Screen::OlderSamples(inputs.iter().map(|input| compat::Rules::of(&input.identity)).collect()));
         Ok(Self { screens })
     }
 
     /// The steps of the summary, without counts.
     pub fn steps(&self) -> Vec<Removal> {
-        let names = self.screens.iter().flat_map(|screen| match screen {
-            Screen::Sample(share) => vec![format!("--sample {share}")],
-            Screen::Where(condition) => vec![format!("--where {}", condition.text)],
-            Screen::Exclude(name, _) => vec![format!("--exclude {name}"), format!("--exclude {name}: twins")],
-            Screen::Benchmarks(all) => all.names().iter().map(|name| format!("--decontaminate {name}")).collect(),
-            Screen::OtherValidation(_) => vec!["the validation split of another input has it, or a twin".to_owned()],
+        let asked = |names: Vec<String>| Vec::from_iter(names.into_iter().map(Removal::new));
+        let unasked = |names: [&str; 2]| names.map(|name| Removal { is_unasked: true, ..Removal::new(name) }).into();
+
+        let steps = self.screens.iter().flat_map(|screen| match screen {
+            Screen::Sample(share, _) => asked(vec![format!("--sample {share}")]),
+            Screen::Tasks(_) => asked(vec!["--shares: its task has no share".into()]),
+            Screen::Documents => asked(vec!["--format text: it is no induction with examples and code".into()]),
+            Screen::Where(condition) => asked(vec![format!("--where {}", condition.text)]),
+            Screen::Exclude(name, _) => asked(vec![format!("--exclude {name}"), format!("--exclude {name}: twins")]),
+            Screen::Benchmarks(all) => {
+                asked(all.names().iter().map(|name| format!("--decontaminate {name}")).collect())
+            }
+            Screen::Validation(_) => unasked([
+                "the validation split of another input has it, or a twin",
+                "the validation split of its own dataset has a twin",
+            ]),
+            Screen::OlderSamples(_) => {
+                unasked(["an older release has left a secret in it", "an older release has left a control token in it"])
+            }
         });
-        names.map(Removal::new).collect()
+        steps.collect()
     }
 
     /// The first condition that a sample of the input at this position fails.
-    pub fn objection(
-        &self,
-        sample: &Sample,
-        is_for_validation: bool,
-        input: usize,
-    ) -> Result<Option<Objection>, Failure> {
-        let row = LazyCell::new(|| input::as_row(sample, is_for_validation));
+    pub fn objection(&self, sample: &Sample, input: usize) -> Result<Option<Objection>, Failure> {
+        let row = LazyCell::new(|| input::as_row(sample));
         let keys = LazyCell::new(|| SampleKeys::of(sample));
         let failed_if = |has_failed| if has_failed { ConditionResult::Failed } else { ConditionResult::Met };
 
@@ -112,12 +132,14 @@ impl Screens {
         let mut verdicts = Vec::new();
         for screen in &self.screens {
             match screen {
-                Screen::Sample(share) => {
+                Screen::Sample(share, seed) => {
                     // `run --sample` and the choice of a prompt's wording also use a function's id as their random
                     // seed. The prefix gives this choice another seed, so that it is independent of theirs.
-                    let mut random = Random::of(&format!("select {}", Sample::function_id_of(&sample.id)));
+                    let mut random = Random::of(&format!("select {}", seeded(sample.function_id(), *seed)));
                     verdicts.push(failed_if(!random.with_probability(*share)));
                 }
+                Screen::Tasks(tasks) => verdicts.push(failed_if(!tasks.contains(&sample.task))),
+                Screen::Documents => verdicts.push(failed_if(!Document::can_be_made_of(sample))),
                 Screen::Where(condition) => {
                     let at_sample = |problem| invalid(&condition.text, &format!("sample {}: {problem}", sample.id));
                     verdicts.push(condition.check(&row).map_err(at_sample)?);
@@ -127,12 +149,17 @@ impl Screens {
                     let found = benchmark_with(sample, benchmarks)?;
                     verdicts.extend((0..benchmarks.names().len()).map(|position| failed_if(found == Some(position))));
                 }
-                Screen::OtherValidation(splits) => {
-                    let mut others = splits.iter().filter(|split| !split.same_dataset.contains(&input));
-                    let would_leak = !is_for_validation
-                        && others.any(|split| split.samples.has(&keys) || split.samples.has_twin(&keys));
-                    verdicts.push(failed_if(would_leak));
+                Screen::Validation(splits) => {
+                    let (own, others): (Vec<_>, Vec<_>) =
+                        splits.iter().partition(|split| split.same_dataset.contains(&input));
+                    let is_in_other = || others.iter().any(|it| it.samples.has(&keys) || it.samples.has_twin(&keys));
+                    let has_twin_in_own = || own.iter().any(|it| it.samples.has_behaviour(&sample.traits.behaviour));
+
+                    let is_for_training = !sample.is_for_validation;
+                    verdicts.push(failed_if(is_for_training && is_in_other()));
+                    verdicts.push(failed_if(is_for_training && has_twin_in_own()));
                 }
+                Screen::OlderSamples(rules) => verdicts.extend(rules[input].are_broken_by(sample).map(failed_if)),
             }
             if let Some(step) = verdicts.iter().position(|verdict| *verdict != ConditionResult::Met) {
                 return Ok(Some(Objection { step, is_for_empty_value: verdicts[step] == ConditionResult::Unknown }));
@@ -142,7 +169,7 @@ impl Screens {
     }
 }
 
-/// Reads the validation split of each input, unless all inputs belong to the same dataset.
+/// Reads the validation split of each input.
 fn validation_splits(inputs: &[Dataset]) -> Result<Vec<ValidationSplit>, Failure> {
     let origin_of = |input: &Dataset| input.folder.as_ref().unwrap_or(&input.path).canonicalize().ok();
     let origins: Vec<_> = inputs.iter().map(origin_of).collect();
@@ -151,7 +178,7 @@ fn validation_splits(inputs: &[Dataset]) -> Result<Vec<ValidationSplit>, Failure
     for (input, origin) in inputs.iter().zip(&origins) {
         let same_dataset: Vec<usize> = (0..inputs.len()).filter(|position| origins[*position] == *origin).collect();
         let files: Vec<_> = input.files.iter().filter(|file| file.is_for_validation).collect();
-        if same_dataset.len() < inputs.len() && !files.is_empty() {
+        if !files.is_empty() {
             splits.push(ValidationSplit { same_dataset, samples: SampleSet::read(files)? });
         }
     }

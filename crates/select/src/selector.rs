@@ -1,60 +1,102 @@
-//! Passes the samples of all inputs through the conditions and limits, and writes those that are kept.
+//! Passes the samples of all inputs through the conditions and limits, and gives those that are left their sets.
 //!
 //! The conditions in `screens` run on all cores. The limits, such as `--max-per-function`, depend on the samples that
 //! were kept before, so they see the samples in order.
 
-use std::{collections::HashMap, path::Path};
+use std::collections::{HashMap, HashSet};
 
-use dataset::{
-    input::Dataset,
-    output::{Layout, credits::Credits},
-};
+use dataset::input::Dataset;
 use records::Sample;
 use runtime::{error::Failure, parallel, progress::ProgressDisplay};
 
 use crate::{
     copies::Copies,
     counts::{Removal, SelectionCounts},
-    draw::Draw,
-    hashes,
+    division::Division,
+    hashes::{self, hash},
     ids::TakenIds,
-    output::SelectionWriter,
+    lengths::Lengths,
     pass_rates::PassRates,
-    repositories::RepositoryLimit,
     screens::{Objection, Screens},
     settings::SelectSettings,
     sources,
-    twins::TwinLimit,
+    twins::{SampleKeys, TwinLimit},
 };
 
-/// A sample with all that can be found out without looking at other samples.
+/// A sample that has passed the conditions and limits.
+pub(crate) struct Candidate {
+    /// Its position among the samples of all inputs.
+    pub row: u64,
+    pub sample: Sample,
+    /// Its id in the output.
+    pub id: String,
+    /// The position of its set.
+    pub set: u8,
+    /// See [`Lengths`].
+    pub length: u32,
+}
+
+/// A sample that meets the conditions, with all that can be found out without looking at other samples.
 struct ScreenedSample {
     sample: Sample,
-    is_for_validation: bool,
-    objection: Option<Objection>,
+    length: u32,
     /// The hashes that identify its function. Empty if no limit needs them.
     function_keys: Vec<u64>,
+    /// See [`crate::division`]. Empty without `--sets`.
+    ties: Vec<u64>,
+}
+
+/// What the threads need to screen the samples.
+#[derive(Clone, Copy)]
+struct Screening<'a> {
+    inputs: &'a [Dataset],
+    settings: &'a SelectSettings,
+    screens: &'a Screens,
+    lengths: &'a Lengths,
+    pass_rates: Option<&'a PassRates>,
+}
+
+impl Screening<'_> {
+    /// `position` is that of the sample's input.
+    fn screen(self, mut sample: Sample, position: usize) -> Result<Result<ScreenedSample, Objection>, Failure> {
+        let Self { inputs, settings, screens, lengths, pass_rates } = self;
+        pass_rates.inspect(|rates| rates.apply(&mut sample));
+
+        // Counting tokens is slow, so it comes after the conditions unless one may need it.
+        let is_length_needed = settings.conditions.iter().any(|condition| condition.contains("tokens"));
+        let early_length = is_length_needed.then(|| lengths.measure(&mut sample)).transpose()?;
+        if let Some(objection) = screens.objection(&sample, position)? {
+            return Ok(Err(objection));
+        }
+        let length = early_length.map_or_else(|| lengths.measure(&mut sample), Ok)?;
+
+        let needs_keys = inputs.len() > 1 || settings.max_per_function.is_some();
+        let function_keys = if needs_keys { hashes::duplicate_keys(&sample) } else { Vec::new() };
+        let mut ties = if settings.sets.is_some() { SampleKeys::of(&sample).ties() } else { Vec::new() };
+        if settings.by_repository {
+            ties.extend(hashes::repository_of(&sample));
+        }
+        Ok(Ok(ScreenedSample { sample, length, function_keys, ties }))
+    }
 }
 
 /// A selection in progress.
 pub(crate) struct Selector<'a> {
-    inputs: &'a [Dataset],
-    settings: &'a SelectSettings,
-    screens: &'a Screens,
+    screening: Screening<'a>,
 
     ids: TakenIds,
     copies: Copies,
     twin_limit: TwinLimit,
-    repository_limit: RepositoryLimit,
-    pub draw: Draw,
+    division: Division,
     /// The number of kept samples for each key of a function. It is filled only with `--max-per-function`.
     kept_per_function: HashMap<u64, u32>,
+    /// The hashes of the programs that have a document.
+    documented: HashSet<u64>,
 
     repeated: Removal,
     over_function_limit: Removal,
+    documented_before: Removal,
     counts: SelectionCounts,
-    credits: Credits,
-    output: SelectionWriter,
     progress: ProgressDisplay,
 }
 
@@ -63,133 +105,130 @@ impl<'a> Selector<'a> {
         inputs: &'a [Dataset],
         settings: &'a SelectSettings,
         screens: &'a Screens,
-        draw: Draw,
-        layout: Layout,
-        out: &Path,
-    ) -> Result<Self, Failure> {
+        lengths: &'a Lengths,
+        pass_rates: Option<&'a PassRates>,
+    ) -> Self {
         let mut counts = SelectionCounts::default();
         counts.removed = screens.steps();
 
-        Ok(Self {
-            inputs,
-            settings,
-            screens,
+        Self {
+            screening: Screening { inputs, settings, screens, lengths, pass_rates },
             ids: TakenIds::default(),
             copies: Copies::default(),
             twin_limit: TwinLimit::new(settings.max_per_behaviour),
-            repository_limit: RepositoryLimit::new(settings.max_per_repository),
-            draw,
+            division: Division::new(settings),
             kept_per_function: HashMap::new(),
+            documented: HashSet::new(),
             repeated: Removal::new("the same as an earlier sample"),
             over_function_limit: Removal::new("--max-per-function"),
+            documented_before: Removal::new("--format text: the function has a document already"),
             counts,
-            credits: Credits::default(),
-            output: SelectionWriter::new(out, layout, inputs.iter().any(Dataset::has_episodes))?,
             progress: ProgressDisplay::start("samples"),
-        })
+        }
     }
 
-    /// Selects from the input at this position. Writes the kept samples, and then their answers.
-    pub fn copy_input(&mut self, position: usize, pass_rates: Option<&PassRates>) -> Result<(), Failure> {
-        let input = &self.inputs[position];
+    /// Selects from the input at this position, and passes the samples that are left to `take`.
+    pub fn read_input(
+        &mut self,
+        position: usize,
+        mut take: impl FnMut(Candidate) -> Result<(), Failure>,
+    ) -> Result<(), Failure> {
+        let screening = self.screening;
+        let input = &screening.inputs[position];
         let mut samples = input.samples();
         let items_before = self.counts.items;
 
-        let screens = self.screens;
-        let needs_keys = self.inputs.len() > 1 || self.settings.max_per_function.is_some();
-        let screen = |row: Result<_, Failure>| {
-            let (mut sample, is_for_validation) = row?;
-            if let Some(rates) = pass_rates {
-                rates.apply(&mut sample);
-            }
-            let function_keys = if needs_keys { hashes::duplicate_keys(&sample) } else { Vec::new() };
-            let objection = screens.objection(&sample, is_for_validation, position)?;
-            Ok(ScreenedSample { sample, is_for_validation, objection, function_keys })
-        };
-
-        self.output.begin_input(input);
         parallel::for_each_in_order(
             || samples.next(),
-            screen,
-            |screened: Result<_, Failure>| self.decide(screened?, position),
+            |sample| screening.screen(sample?, position),
+            |screened| self.decide(screened?, position).map_or(Ok(()), &mut take),
         )?;
-        self.output.add_answers(&mut self.counts)?;
         self.counts.inputs.push((sources::public_name(&input.path), self.counts.items - items_before));
         Ok(())
     }
 
     /// Keeps a sample, or counts it for the first condition or limit that removes it.
-    fn decide(&mut self, screened: ScreenedSample, position: usize) -> Result<(), Failure> {
+    fn decide(&mut self, screened: Result<ScreenedSample, Objection>, position: usize) -> Option<Candidate> {
+        let row = self.counts.items;
         self.counts.items += 1;
         if self.counts.items.is_multiple_of(256) {
-            self.progress.update(self.counts.items, None, format!("{} kept", self.counts.samples));
+            let left: u64 = self.division.sizes().iter().sum();
+            self.progress.update(self.counts.items, None, format!("{left} are left"));
         }
 
-        let ScreenedSample { sample, objection, function_keys, .. } = &screened;
-        if let Some(objection) = objection {
-            self.counts.removed[objection.step].add(objection.is_for_empty_value);
-            return Ok(());
+        let ScreenedSample { sample, length, function_keys, mut ties } = screened
+            .inspect_err(|objection| self.counts.removed[objection.step].add(objection.is_for_empty_value))
+            .ok()?;
+        let id = self.id_within_limits(&sample, &function_keys, position)?;
+
+        if !ties.is_empty() {
+            ties.push(hash(&["id", Sample::function_id_of(&id)]));
         }
+        let set = self.division.set_of(&id, &ties)?;
+
+        self.note_for_limits(&sample, &id, function_keys, position);
+        Some(Candidate { row, sample, id, set, length })
+    }
+
+    /// Returns the id under which a sample can be kept, or `None` if a limit removes it.
+    fn id_within_limits(&mut self, sample: &Sample, function_keys: &[u64], position: usize) -> Option<String> {
         if function_keys.iter().any(|key| self.copies.is_copy(*key, position, sample)) {
             self.copies.count_removed();
-            return Ok(());
+            return None;
         }
         let Some(id) = self.ids.free_id(sample) else {
-            let is_for_empty_value = false;
-            self.repeated.add(is_for_empty_value);
+            self.repeated.rows += 1;
             let has_answers = sample.difficulty.as_ref().is_some_and(|difficulty| difficulty.attempts > 0);
             self.counts.repeated_with_answers += u64::from(has_answers);
-            return Ok(());
+            return None;
         };
         if self.has_reached_function_limit(function_keys) {
-            let is_for_empty_value = false;
-            self.over_function_limit.add(is_for_empty_value);
-            return Ok(());
+            self.over_function_limit.rows += 1;
+            return None;
         }
-        // `twin_limit` caps the number of samples whose functions have the same results. It keeps its own count of
-        // removed samples.
-        if self.repository_limit.removes(sample) || !self.twin_limit.try_admit(sample) {
-            return Ok(());
+        if self.screening.settings.writes_documents() && !self.documented.insert(hash(&[&sample.code])) {
+            self.documented_before.rows += 1;
+            return None;
         }
 
-        self.keep(screened, id, position)
+        // `twin_limit` caps the number of samples whose functions have the same results. It keeps its own count of
+        // removed samples.
+        self.twin_limit.try_admit(sample).then_some(id)
     }
 
     fn has_reached_function_limit(&self, function_keys: &[u64]) -> bool {
-        let Some(limit) = self.settings.max_per_function else { return false };
+        let Some(limit) = self.screening.settings.max_per_function else { return false };
         function_keys.iter().filter_map(|key| self.kept_per_function.get(key)).any(|kept| *kept >= limit.get())
     }
 
-    /// Notes a sample for the limits on later samples, and writes it under this id if it is drawn.
-    fn keep(&mut self, screened: ScreenedSample, id: String, position: usize) -> Result<(), Failure> {
-        let ScreenedSample { sample, is_for_validation, function_keys, .. } = screened;
+    /// Notes a kept sample for the limits on later samples.
+    fn note_for_limits(&mut self, sample: &Sample, id: &str, function_keys: Vec<u64>, position: usize) {
         for key in function_keys {
-            if self.settings.max_per_function.is_some() {
+            if self.screening.settings.max_per_function.is_some() {
                 *self.kept_per_function.entry(key).or_default() += 1;
             }
-            self.copies.keep(key, position, &sample);
+            self.copies.keep(key, position, sample);
         }
-        self.ids.take(&id, &sample);
-        self.repository_limit.keep(&sample);
-        if !self.draw.takes(&id) {
-            return Ok(());
-        }
-
-        self.counts.add(&sample, &id, is_for_validation, self.inputs[position].identity.model.as_deref());
-        self.credits.count(&sample);
-        Ok(self.output.add(sample, id, is_for_validation)?)
+        self.ids.take(id, sample);
     }
 
-    /// Completes the files, and adds what the limits have removed to the counts.
-    pub fn finish(mut self) -> Result<(SelectionCounts, Credits), Failure> {
-        self.output.finish()?;
+    /// Returns for each set the counts of what was read and removed.
+    pub fn finish(mut self) -> Vec<SelectionCounts> {
+        let has_rows = |removal: &Removal| removal.rows > 0;
+        self.counts.removed.retain(|removal| has_rows(removal) || !removal.is_unasked);
 
-        let removals = [self.repeated, self.copies.step(), self.over_function_limit];
-        self.counts.removed.extend(removals.into_iter().filter(|removal| removal.rows > 0));
-        self.counts.without_repository = self.repository_limit.unknown;
-        self.counts.removed.extend(self.repository_limit.step());
+        let removals = [self.repeated, self.copies.step(), self.over_function_limit, self.documented_before];
+        self.counts.removed.extend(removals.into_iter().filter(has_rows));
         self.counts.removed.extend(self.twin_limit.step());
-        self.counts.removed.extend(self.draw.step());
-        Ok((self.counts, self.credits))
+        self.counts.removed.extend(Some(self.division.tied_to_several.clone()).filter(has_rows));
+
+        let total: u64 = self.division.sizes().iter().sum();
+        let counts_of_set = |size: &u64| {
+            let mut counts = self.counts.clone();
+            let in_other_sets = Removal { rows: total - size, ..Removal::new("--sets: it is in another set") };
+            counts.removed.extend(Some(in_other_sets).filter(has_rows));
+            counts
+        };
+        self.division.sizes().iter().map(counts_of_set).collect()
     }
 }

@@ -29,6 +29,7 @@ const SETTINGS: &[&str] = &[
     "min_lines",
     "near_duplicates",
     "validation",
+    "by_repository",
     "without_screens",
     "writer",
     "frugal",
@@ -57,6 +58,12 @@ const SETTINGS: &[&str] = &[
     "max_per_function",
     "max_per_repository",
     "select_max_samples",
+    "select_max_tokens_total",
+    "shares",
+    "sets",
+    "set",
+    "select_by_repository",
+    "select_seed",
 ];
 
 /// The last part of a path.

@@ -8,8 +8,19 @@ use runtime::{command::shell_word, output_folder::read_manifest, print_note};
 use crate::{counts::SelectionCounts, settings::SelectSettings};
 
 /// Prints the counts and the written files, and warns of what may surprise.
-pub(crate) fn print(counts: &SelectionCounts, inputs: &[Dataset], settings: &SelectSettings, out: &Path) {
+pub(crate) fn print(
+    set: Option<&str>,
+    counts: &SelectionCounts,
+    inputs: &[Dataset],
+    settings: &SelectSettings,
+    out: &Path,
+) {
+    if let Some(name) = set {
+        print_note!("\nthe set {name}:");
+    }
     print_note!("{counts}");
+    print_note!("{}", counts.table_of_sizes().trim_end());
+
     if settings.conditions.iter().any(|condition| condition.contains("pass_rate")) {
         inputs.iter().for_each(|input| note_rejected_samples(&input.path, inputs));
     }
@@ -18,6 +29,11 @@ pub(crate) fn print(counts: &SelectionCounts, inputs: &[Dataset], settings: &Sel
     }
     if let Some(wanted) = settings.max_samples.filter(|wanted| counts.samples < wanted.get()) {
         tracing::warn!("only {} of the {wanted} samples of --max-samples are left", counts.samples);
+    }
+    let has_passed_over = counts.removed.iter().any(|removal| removal.condition == "--max-tokens-total");
+    if let Some(wanted) = settings.max_tokens_total.filter(|wanted| !has_passed_over && counts.length() < wanted.get())
+    {
+        tracing::warn!("only {} of the {wanted} tokens of --max-tokens-total are left", counts.length());
     }
     if counts.with_local_path > 0 {
         let count = counts.with_local_path;

@@ -61,6 +61,14 @@ impl SampleKeys {
         Self::new([&sample.code, &sample.prompt, behaviour, family, original_code])
     }
 
+    /// The keys that the sample must not share with one in another set.
+    pub fn ties(self) -> Vec<u64> {
+        let mut ties = self.functions;
+        ties.extend([self.code.or(self.prompt), self.behaviour, self.family].into_iter().flatten());
+        ties.extend(self.original.into_iter().flat_map(|original| original.ties()));
+        ties
+    }
+
     /// A missing column counts as empty, because a test set may have fewer columns than a sample.
     fn of_row(row: &Columns) -> Self {
         Self::new(COLUMNS.map(|name| row.get(name).and_then(Value::as_str).unwrap_or_default()))
@@ -125,6 +133,11 @@ impl SampleSet {
     pub fn has(&self, keys: &SampleKeys) -> bool {
         [keys.code, keys.prompt].iter().flatten().any(|key| self.keys.contains(key))
             || keys.original.as_ref().is_some_and(|original| self.has(original))
+    }
+
+    /// Whether the set has a sample with this value in the column `behaviour`.
+    pub fn has_behaviour(&self, behaviour: &str) -> bool {
+        self.keys.contains(&hash(&["behaviour", behaviour]))
     }
 
     /// Whether the set has a twin of the function, one of its helpers, or a relative. Two members of a family are

@@ -35,7 +35,7 @@ pub fn shards(dataset: &Dataset) -> Result<(Vec<InputShard>, u64), Failure> {
     let invalid = |problem: &str| Err(Failure::Usage(format!("{}: {problem}", dataset.path.display())));
     match dataset.samples().next().transpose()? {
         None => return invalid("the run has no samples"),
-        Some((first, _)) if first.examples.is_empty() => {
+        Some(first) if first.examples.is_empty() => {
             return invalid(
                 "the samples have no tests, because the column `examples` is missing. After `--format reference`, `case2code assemble` writes them with it",
             );

@@ -3,10 +3,7 @@
 
 use std::{cell::Cell, fs, ops::RangeInclusive, path::PathBuf, rc::Rc};
 
-use dataset::{
-    input::{SPLIT, split_name},
-    output::Layout,
-};
+use dataset::output::Layout;
 use evaluate::{
     outcome::Outcome,
     scores::{Scoreboard, ScoredTask},
@@ -159,7 +156,7 @@ impl Output<'_> {
         let scored = ScoredTask { id, task, split: shard.split, lazy_wins: solved.lazy_wins };
         files.scoreboard.add_task(scored, outcomes.take(attempts as usize));
 
-        let rejection = self.rejection(&solved, shard);
+        let rejection = self.rejection(&solved);
         files.add(solved, rejection)?;
         Ok((written.counts.items + files.counts.items, written.counts.answers + files.counts.answers))
     }
@@ -198,15 +195,13 @@ impl Output<'_> {
     }
 
     /// Rejects a sample that cannot be scored, or whose pass rate is not wanted.
-    fn rejection(&self, solved: &Solved, shard: &InputShard) -> Option<Rejection> {
+    fn rejection(&self, solved: &Solved) -> Option<Rejection> {
         let (reason, detail) = match &solved.problem {
             Some(problem) => (Reason::Unscorable, problem.clone()),
             None => (Reason::PassRate, self.objection_to_pass_rate(solved)?),
         };
 
-        let mut rejection = Rejection::new(&solved.sample.id, reason, detail, &solved.sample);
-        rejection.record[SPLIT] = split_name(shard.file.is_for_validation).into();
-        Some(rejection)
+        Some(Rejection::new(&solved.sample.id, reason, detail, &solved.sample))
     }
 
     /// Says why a sample does not meet `--pass-rate`. Returns `None` if it does, or if all pass rates are wanted.

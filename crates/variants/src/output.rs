@@ -162,8 +162,9 @@ fn write_shard(
     let mut counts = VariantCounts::default();
     for task in tasks {
         counts.add(&task);
-        let writer = &mut writers[usize::from(task.source.is_for_validation)];
-        task.samples.into_iter().flatten().try_for_each(|sample| writer.add(sample))?;
+        let is_for_validation = task.source.is_for_validation;
+        let writer = &mut writers[usize::from(is_for_validation)];
+        task.samples.into_iter().flatten().try_for_each(|sample| writer.add(Sample { is_for_validation, ..sample }))?;
     }
 
     writers.into_iter().try_for_each(ShardFileWriter::finish)?;

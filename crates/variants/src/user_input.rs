@@ -61,11 +61,11 @@ impl Inputs {
 
         let mut unused_samples = 0;
         for sample in self.datasets.iter().flat_map(Dataset::samples) {
-            let (sample, is_for_validation) = sample?;
+            let sample = sample?;
             if let Some(code) = &sample.traits.switched_code
                 && sample.traits.generator.is_some()
             {
-                distinct.add_variant(&sample, code, is_for_validation)?;
+                distinct.add_variant(&sample, code)?;
             } else {
                 unused_samples += 1;
             }
@@ -123,14 +123,14 @@ impl DistinctSources {
     }
 
     /// Adds the function of a sample, and marks the sample's setting as used. `code` is its `switched_code`.
-    fn add_variant(&mut self, sample: &Sample, code: &str, is_for_validation: bool) -> Result<(), Failure> {
+    fn add_variant(&mut self, sample: &Sample, code: &str) -> Result<(), Failure> {
         let source = self.get_or_read(code, || {
             let switched = Switched::read(&markup::normalize(code))
                 .map_err(|problem| invalid(sample, &format!("`switched_code`: {problem}")))?;
             let id = sample.function_id().to_owned();
             let Sample { traits, meta, provenance, .. } = sample.clone();
             let shared = Sample { traits, meta, provenance, ..Sample::default() };
-            Ok(VariantSource::new(id, is_for_validation, || Function { shared, switched }))
+            Ok(VariantSource::new(id, sample.is_for_validation, || Function { shared, switched }))
         })?;
 
         let setting = setting_of(sample, &source.function.switched)?;

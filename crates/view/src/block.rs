@@ -12,7 +12,7 @@ use std::{
 };
 
 use dataset::input::{self, Columns, SPLIT};
-use records::Rejection;
+use records::{Rejection, Sample};
 use runtime::error::Failure;
 use serde_json::{Value, json};
 
@@ -147,7 +147,7 @@ impl Block {
     fn shown(&self, row: Columns) -> Result<Columns, Failure> {
         let shown = match self.file.kind {
             RowKind::Samples { is_for_validation } => {
-                input::sample_of(row.into()).map(|sample| input::as_row(&sample, is_for_validation))
+                input::sample_of(row.into()).map(|sample| input::as_row(&Sample { is_for_validation, ..sample }))
             }
             RowKind::Rejections => shown_rejection(row, self.file.header.is_some()),
             RowKind::Plain => Ok(row),

@@ -112,10 +112,7 @@ fn samples(dataset: &Dataset) -> Result<Store, Failure> {
         let kind = |file: &SampleFile| RowKind::Samples { is_for_validation: file.is_for_validation };
         return Store::of_files(dataset.files.iter().map(|file| (file.path.clone(), kind(file))).collect(), searched);
     }
-    copied(
-        dataset.samples().map(|row| row.map(|(sample, is_for_validation)| input::as_row(&sample, is_for_validation))),
-        searched,
-    )
+    copied(dataset.samples().map(|row| row.map(|sample| input::as_row(&sample))), searched)
 }
 
 fn episodes(log: &Path) -> Rows {

@@ -259,7 +259,11 @@ impl Collector {
         let split = self.choose_split(parsed, *shape, &neighbours, number)?;
         self.near_duplicates.add(signature, bands, number, split);
         if self.settings.validation.is_some() && split.is_none() {
-            let message = "both splits of --validation have functions that are similar to this one";
+            let message = if self.settings.by_repository {
+                "a similar function is in the other split of --validation"
+            } else {
+                "both splits of --validation have functions that are similar to this one"
+            };
             return Ok(Some(parsed.reject(Reason::NearDuplicate, message)));
         }
         parsed.function.validation = split == Some(DatasetSplit::Validation);
@@ -294,7 +298,9 @@ impl Collector {
 
         let similar_functions = neighbours.iter().filter(|neighbour| neighbour.similarity >= splits::MIN_SIMILARITY);
         let related_splits = similar_functions.filter_map(|neighbour| neighbour.split).chain(split_of_shape);
-        let split = splits::choose(related_splits, shape, share);
+        let split_of_repository =
+            self.settings.by_repository.then(|| splits::of_repository(&raw.meta, share)).flatten();
+        let split = splits::choose(related_splits.chain(split_of_repository), shape, share);
         if split.is_some() && first_of_shape.is_none() {
             self.index.append(functions_of_shape, number);
         }

@@ -4,6 +4,7 @@
 //! numbers and texts.
 
 use extraction::Fingerprint;
+use records::Meta;
 
 /// Functions with at least this similarity are in the same split.
 pub(crate) const MIN_SIMILARITY: f64 = 0.7;
@@ -35,6 +36,13 @@ pub(crate) fn choose(
 
     let all_agree = related_splits.all(|split| split == first);
     all_agree.then_some(first)
+}
+
+/// Returns the split for all functions of a repository, if `meta` names one. Its name takes the place of a shape.
+pub(crate) fn of_repository(meta: &Meta, share: f64) -> Option<DatasetSplit> {
+    let mut names = records::REPOSITORY_KEYS.iter().filter_map(|key| meta.get(*key)?.as_str());
+    let hash = blake3::hash(names.find(|name| !name.is_empty())?.as_bytes());
+    Some(DatasetSplit::validation_if(is_for_validation(Fingerprint(*hash.as_bytes().first_chunk()?), share)))
 }
 
 /// Whether a shape is among the `share` of all shapes that is for validation. This depends on no other function, so it

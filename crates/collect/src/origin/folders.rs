@@ -155,6 +155,8 @@ impl Origins {
                 // file.
                 parents.retain(|parent| !tree.owns(relative(parent.path, clone)));
             }
+        } else if let [.., subfolder, _top] = parents.as_slice() {
+            origin.subfolder = subfolder.path.file_name().map(|name| name.to_string_lossy().into_owned());
         }
 
         // In an unpacked archive, only the licence shows where the project begins.

@@ -14,6 +14,8 @@ pub(crate) struct Origin {
     /// The number of folders between `root` and the file.
     pub depth: Option<usize>,
     pub(super) checkout: Checkout,
+    /// For a file outside of clones, the name of the input's subfolder that it is in.
+    pub(super) subfolder: Option<String>,
     /// An SPDX expression.
     pub license: Option<String>,
     /// Whether `license` also holds for a file that names a licence of its own. If the two differ, the licence is
@@ -25,7 +27,7 @@ impl Origin {
     /// Returns the entries of `meta` for a file with this source. What is unknown is left out.
     pub fn meta(&self, source: &str) -> Meta {
         let Checkout { name, url, commit } = self.checkout.clone();
-        let name = name.or_else(|| self.name_of_root());
+        let name = name.or_else(|| self.name_of_root()).or_else(|| self.subfolder.clone());
         let license = self.license_of(source);
 
         let entries = [("repo_name", name), ("repo_url", url), ("commit", commit), ("license", license)];

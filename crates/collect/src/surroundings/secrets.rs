@@ -28,7 +28,8 @@ use self::{
 };
 use crate::{CollectProfile, CollectSettings};
 
-pub(crate) use self::{known::KnownSecrets, masking::MASK, project::ProjectSecrets, search::has_secret};
+pub use self::search::has_secret;
+pub(crate) use self::{known::KnownSecrets, masking::MASK, project::ProjectSecrets};
 
 /// At most this many secrets of a file are looked for in its other code.
 const MAX_FILE_VALUES: usize = 256;

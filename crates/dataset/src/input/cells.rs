@@ -9,7 +9,7 @@ use tables::Columns;
 use super::{
     cell_values::{as_text, may_hold_messages, nested, typed},
     column_names::{SAMPLE_COLUMNS, sample_column},
-    splits::{SPLIT, custom_split_label, split_name},
+    splits::{SPLIT, custom_split_label, is_held_out},
 };
 use crate::{
     compat,
@@ -31,12 +31,11 @@ pub fn sample_of(row: Value) -> anyhow::Result<Sample> {
     sample(cells).map_err(anyhow::Error::msg)
 }
 
-/// Returns a sample as conditions and pages see it: its columns and its split.
-pub fn as_row(sample: &Sample, is_for_validation: bool) -> Columns {
+/// Returns a sample as conditions and pages see it.
+pub fn as_row(sample: &Sample) -> Columns {
     let Value::Object(mut row) = json!(sample) else { return Columns::new() };
     row.extend(sample.missing.iter().map(|name| ((*name).to_owned(), Value::Null)));
     row.extend(sample.published.clone());
-    row.insert(SPLIT.into(), split_name(is_for_validation).into());
     row
 }
 
@@ -56,6 +55,7 @@ pub fn plain_cells(mut row: Columns) -> Columns {
 /// Returns the sample in a row. The error says what is wrong with the row.
 pub(super) fn sample(cells: Columns) -> Result<Sample, String> {
     let split_label = custom_split_label(&cells).map(Value::from);
+    let is_for_validation = is_held_out(&cells);
     let SortedCells { mut fields, added } = SortedCells::of(cells)?;
 
     let missing = missing_columns(&fields);
@@ -73,6 +73,7 @@ pub(super) fn sample(cells: Columns) -> Result<Sample, String> {
         add_to_meta(&mut sample, SPLIT, label);
     }
 
+    sample.is_for_validation = is_for_validation;
     sample.published = added;
     sample.missing = missing;
     Ok(sample)
@@ -125,6 +126,8 @@ fn is_namesake(name: &str, row: &Columns) -> bool {
         "output" => has("completion") && answer_in(&row["output"]).trim() != answer_in(&row["completion"]).trim(),
         // Our column `messages` comes with `output`. Without that, it is the user's.
         "messages" => !has("output"),
+        // Our column `tokens` comes with `split`, and has no list of tokens.
+        "tokens" => !has(SPLIT) || nested(row["tokens"].clone()).is_array(),
         _ => false,
     }
 }

@@ -5,7 +5,6 @@ use std::sync::LazyLock;
 use records::Sample;
 use tables::{Columns, is_same};
 
-use super::splits::SPLIT;
 use crate::output::{Layout, columns::Column, rows::Row as _};
 
 /// All columns that a sample can have.
@@ -43,7 +42,7 @@ pub(super) fn with_standard_names(mut row: Columns) -> Columns {
 
 /// Returns our spelling of a known column, or `None` if `name` is unknown or already has that spelling.
 fn respelled(name: &str) -> Option<&'static str> {
-    let known_names = || SAMPLE_COLUMNS.iter().map(|column| column.name).chain([SPLIT]);
+    let known_names = || SAMPLE_COLUMNS.iter().map(|column| column.name);
     if known_names().any(|known| known == name) {
         return None;
     }

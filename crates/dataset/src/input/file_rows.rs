@@ -26,13 +26,17 @@ type NumberedRow = Result<(u64, Columns), Failure>;
 pub fn samples(file: &SampleFile) -> impl Iterator<Item = Result<Sample, Failure>> + Send + use<> {
     let name = file.path.display().to_string();
     let csv_types = types_if_csv(&file.path);
+    let is_for_validation = file.is_for_validation;
 
     sample_rows(file).map(move |row| {
         let (number, mut row) = row?;
         if let Some(types) = &csv_types {
             types.apply(&mut row);
         }
-        cells::sample(row).map_err(|problem| Failure::Usage(format!("{name}:{number}: not a sample: {problem}")))
+
+        let sample = cells::sample(row)
+            .map_err(|problem| Failure::Usage(format!("{name}:{number}: not a sample: {problem}")))?;
+        Ok(Sample { is_for_validation, ..sample })
     })
 }
 

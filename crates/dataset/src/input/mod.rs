@@ -22,13 +22,14 @@ pub use cells::{as_row, plain_cells, sample_of};
 pub use condition::{Condition, ConditionResult};
 pub use file_rows::{episode_log, rows, rows_of, samples};
 use records::Sample;
+pub use records::split_name;
 use runtime::{
     error::Failure,
     manifest::Identity,
     output_folder::{SampleFile, SampleFiles, read_manifest, saved_identity},
 };
 use serde_json::json;
-pub use splits::{SPLIT, split_name};
+pub use splits::SPLIT;
 pub use tables::Columns;
 
 use crate::{
@@ -105,9 +106,9 @@ impl Dataset {
         if has_splits { split_name(is_for_validation) } else { "unnamed" }
     }
 
-    /// Returns all samples in order. The flag beside each says whether it is for validation.
-    pub fn samples(&self) -> impl Iterator<Item = Result<(Sample, bool), Failure>> + Send + use<'_> {
-        self.files.iter().flat_map(|file| samples(file).map(|sample| Ok((sample?, file.is_for_validation))))
+    /// Returns all samples in order.
+    pub fn samples(&self) -> impl Iterator<Item = Result<Sample, Failure>> + Send + use<'_> {
+        self.files.iter().flat_map(samples)
     }
 
     /// Returns the ids of all samples. This is much quicker than reading the samples.
@@ -147,7 +148,7 @@ fn is_rejected_from_validation(shard_file: &Path, folder: &Path) -> Result<bool,
         compat::ensure_rejected_samples_are_for_training(shard_file, folder)?;
         return Ok(false);
     };
-    Ok(split == splits::VALIDATION_SPLIT)
+    Ok(split == split_name(true))
 }
 
 /// Returns the cells of the first sample, or no cells if the files have no rows.

@@ -1,4 +1,4 @@
-//! The names of the two splits of a dataset, and the column that marks the split of a row.
+//! The column that marks the split of a row.
 
 use runtime::output_folder::SampleFiles;
 use serde_json::Value;
@@ -6,13 +6,6 @@ use tables::Columns;
 
 /// The name of the column that has the split of a row.
 pub const SPLIT: &str = "split";
-
-pub(super) const VALIDATION_SPLIT: &str = "validation";
-
-/// The name of a split, as the library `datasets` has it.
-pub fn split_name(is_for_validation: bool) -> &'static str {
-    if is_for_validation { VALIDATION_SPLIT } else { "train" }
-}
 
 /// Whether the column `split` marks the row as held out from training.
 pub(super) fn is_held_out(row: &Columns) -> bool {

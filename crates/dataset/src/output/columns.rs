@@ -66,10 +66,10 @@ pub const fn column(name: &'static str, column_type: ColumnType, description: &'
 }
 
 /// The columns of `data/`. They are the fields of [`records::Sample`].
-pub const SAMPLES: [Column; 41] = samples(ColumnType::Text, ColumnType::Text);
+pub const SAMPLES: [Column; 43] = samples(ColumnType::Text, ColumnType::Text);
 
 /// The columns of `data/` with `--chat`.
-pub const CHAT_SAMPLES: [Column; 41] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
+pub const CHAT_SAMPLES: [Column; 43] = samples(ColumnType::Message("user"), ColumnType::Message("assistant"));
 
 /// The further columns of `data/` in a run that has stored `legacy_columns`.
 pub const LEGACY: [Column; 2] = [
@@ -85,7 +85,7 @@ pub const DIFFICULTY: [Column; 3] = [
 ];
 
 /// Returns the columns of samples, with these types for the prompt and the completion.
-const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 41] {
+const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 43] {
     [
         column(
             "id",
@@ -240,6 +240,14 @@ const fn samples(prompt: ColumnType, completion: ColumnType) -> [Column; 41] {
             ColumnType::OptionalText,
             "the fault that the reviewer has found in the function: `buggy`, `trivial` or `not_inferable`; null if it has \
              found none or was not asked",
+        )
+        .since(13),
+        column("split", ColumnType::Text, "`train`, or `validation` for a sample that is held out").since(13),
+        column(
+            "tokens",
+            ColumnType::OptionalCount,
+            "number of tokens in the prompt and the completion, without a chat template; null unless `select --tokenizer` \
+             has counted them",
         )
         .since(13),
         column(

@@ -6,7 +6,7 @@ use std::{
     path::Path,
 };
 
-use records::Sample;
+use records::{Meta, Sample};
 use runtime::parallel;
 use serde_json::Value;
 
@@ -69,20 +69,25 @@ struct CodeOrigin {
 
 impl CodeOrigin {
     /// Reads the origin from a sample's `meta`. Corpora have different names for the same field.
-    fn in_meta(meta: &Value) -> Self {
-        let license = first_filled(meta, &assemble::LICENCE_COLUMNS).unwrap_or_else(|| "unknown".to_owned());
-        let repository = repository_of(meta).map(|name| Repository { name, commit: table_cell(&meta["commit"]) });
-        Self { license, repository }
+    fn in_meta(meta: &Meta) -> Self {
+        let commit = || first_filled(meta, &["commit"]).unwrap_or_default();
+        let repository = repository_of(meta).map(|name| Repository { name, commit: commit() });
+        Self { license: license_of(meta), repository }
     }
 }
 
 /// The URL or the name of the repository in a sample's `meta`.
-pub fn repository_of(meta: &Value) -> Option<String> {
-    first_filled(meta, &["repo_url", "repo_name", "max_stars_repo_name"])
+pub fn repository_of(meta: &Meta) -> Option<String> {
+    first_filled(meta, &records::REPOSITORY_KEYS)
 }
 
-fn first_filled(meta: &Value, keys: &[&str]) -> Option<String> {
-    keys.iter().map(|key| table_cell(&meta[key])).find(|text| !text.is_empty())
+/// The licence in a sample's `meta`, or `unknown`.
+pub fn license_of(meta: &Meta) -> String {
+    first_filled(meta, &assemble::LICENCE_COLUMNS).unwrap_or_else(|| "unknown".to_owned())
+}
+
+fn first_filled(meta: &Meta, keys: &[&str]) -> Option<String> {
+    keys.iter().filter_map(|key| meta.get(*key)).map(table_cell).find(|text| !text.is_empty())
 }
 
 /// What is counted for one licence.
@@ -137,7 +142,7 @@ impl Credits {
 
     /// Counts one sample. This serves formats without the column `meta`, whose credits cannot be read from the files later.
     pub fn count(&mut self, sample: &Sample) {
-        self.add(CodeOrigin::in_meta(&serde_json::json!(sample.meta)));
+        self.add(CodeOrigin::in_meta(&sample.meta));
     }
 
     fn add(&mut self, CodeOrigin { license, repository }: CodeOrigin) {
@@ -228,7 +233,8 @@ fn origins_in(table: &TableFile) -> anyhow::Result<Vec<CodeOrigin>> {
         // Parquet stores `meta` as text.
         let cell = row.get("meta").unwrap_or(&Value::Null);
         let parsed_text = cell.as_str().and_then(tables::nested_value);
-        origins.push(CodeOrigin::in_meta(parsed_text.as_ref().unwrap_or(cell)));
+        let meta = parsed_text.as_ref().unwrap_or(cell).as_object();
+        origins.push(CodeOrigin::in_meta(meta.unwrap_or(&Meta::new())));
         Ok(())
     })?;
     Ok(origins)

@@ -3,7 +3,8 @@
 //! - [`columns`]: the columns of samples and rejections
 //! - [`rows`]: converts records to rows of these columns, and back
 //! - [`answers`]: the rows of the tables that `solve` adds
-//! - [`shard_file`]: writes the files of a shard
+//! - [`documents`]: the rows of `select --format text`
+//! - [`shard_file`]: writes the files of a shard. `float_order` keeps them readable for older programs
 //! - `closed_file`: lets the files of a shard appear only when all are complete
 //! - [`read`]: reads shard files
 //! - [`upgrade_shards`]: gives the shard files of an older release the current columns
@@ -24,8 +25,10 @@ pub mod columns;
 pub mod counts;
 pub mod credits;
 pub mod distributions;
+pub mod documents;
 pub mod episodes;
 pub mod features;
+mod float_order;
 pub mod funnel;
 pub(crate) mod layout;
 pub mod pages;

@@ -1,7 +1,7 @@
 //! Converts records to rows with typed columns, and back. Both directions go through JSON, so when a record gets
 //! another field, nothing but the list of columns needs to change.
 
-use std::sync::Arc;
+use std::{borrow::Cow, sync::Arc};
 
 use anyhow::Context;
 use arrow_array::{ArrayRef, RecordBatch, StringArray, cast::AsArray as _};
@@ -141,6 +141,17 @@ impl Row for RawRejection {
         };
         (0..batch.num_rows()).map(row_at).collect()
     }
+}
+
+/// Returns the prompt and the completion as `select` stores them in this layout.
+pub fn stored_texts(Sample { prompt, completion, .. }: &Sample, layout: Layout) -> [Cow<'_, str>; 2] {
+    if layout.chat {
+        return [prompt, completion].map(|text| text.trim_end().into());
+    }
+
+    // A prompt that was read from chat messages has lost its last line break, which a plain prompt needs.
+    let lacks_break = layout.format != Format::Reference && !prompt.ends_with('\n');
+    [if lacks_break { format!("{prompt}\n").into() } else { prompt.into() }, completion.into()]
 }
 
 /// Adds the row to `lines` as a line of JSON.

@@ -18,6 +18,7 @@ use super::{
     Format, Layout,
     closed_file::{self, writing},
     columns::schema,
+    float_order,
     rows::{self, Row},
 };
 
@@ -96,7 +97,10 @@ impl<R: Row> ShardFileWriter<R> {
         let file = match self.writer {
             None => None,
             Some(RowWriter::Lines(file)) => Some(file),
-            Some(RowWriter::Parquet(writer)) => Some(writer.into_inner().with_context(|| writing(&self.path))?),
+            Some(RowWriter::Parquet(writer)) => {
+                let schema = schema(&R::columns(self.layout));
+                Some(float_order::finish(*writer, &schema).with_context(|| writing(&self.path))?)
+            }
         };
         ClosedFile::new(self.path, file)
     }

@@ -74,6 +74,7 @@ impl AssembledItem {
             is_accepted: self.rows.is_ok(),
             is_reviewed: self.counts.review.seen() + self.counts.review.declined > 0,
             is_mended: self.counts.review.mended > 0 && is_collected,
+            behaviour_and_split: self.rows.iter().flatten().next().and_then(behaviour_and_split),
         })
     }
 
@@ -83,6 +84,12 @@ impl AssembledItem {
         let replacement = Self::of(record_after_objection(*executed, reason, detail)?, assembler)?;
         Ok(Self { function: self.function, ..replacement })
     }
+}
+
+fn behaviour_and_split(sample: &Sample) -> Option<(u64, bool)> {
+    let behaviour = Some(&sample.traits.behaviour).filter(|behaviour| !behaviour.is_empty())?;
+    let hash = u64::from_le_bytes(*blake3::hash(behaviour.as_bytes()).as_bytes().first_chunk()?);
+    Some((hash, sample.is_for_validation))
 }
 
 /// What an outcome will add to a dataset when its shard is written.

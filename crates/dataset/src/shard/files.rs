@@ -53,7 +53,7 @@ impl ShardFiles {
         match rows {
             Ok(samples) => {
                 self.add_record(&record, &counts)?;
-                if function.is_some_and(|function| function.validation) {
+                if samples.iter().any(|sample| sample.is_for_validation) {
                     add_samples(&mut self.validation, VALIDATION, samples, screen)
                 } else {
                     add_samples(&mut self.training, TRAINING, samples, screen)

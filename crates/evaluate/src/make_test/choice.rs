@@ -125,13 +125,13 @@ fn draw_candidates(
 ) -> Result<TestCandidates, Failure> {
     let is_reference = dataset.identity.settings().get("profile").is_some_and(|profile| profile == "reference");
     let mut found = TestCandidates::default();
-    let count_sample = |sample: &Sample, is_for_validation: bool| {
-        found.samples += usize::from(is_for_validation == is_from_validation);
+    let count_sample = |sample: &Sample| {
+        found.samples += usize::from(sample.is_for_validation == is_from_validation);
         found.has_examples |= !sample.examples.is_empty();
     };
 
     for (position, sample) in functions(dataset, count_sample).enumerate() {
-        let (sample, is_for_validation) = sample?;
+        let sample = sample?;
         let lacks_names = is_reference && !shows_names(&sample);
         found.nameless += usize::from(lacks_names);
         found.episodes_only += usize::from(sample.traits.episodes_only);
@@ -139,7 +139,7 @@ fn draw_candidates(
         // The published form has only keyword arguments, so it cannot test a variadic function.
         let is_variadic = python::Variadic::of(&sample.code, &sample.function_name).is_some();
         let is_fair = !lacks_names && !sample.shown.is_empty() && !sample.traits.episodes_only && !is_variadic;
-        if is_for_validation == is_from_validation && is_fair && count_held_out(&sample) >= held_out {
+        if sample.is_for_validation == is_from_validation && is_fair && count_held_out(&sample) >= held_out {
             let random_number = Random::new(seed, &sample.id).below(usize::MAX);
             found.by_draw.insert(CandidateDraw { random_number, position }, sample);
             if found.by_draw.len() > items.saturating_mul(CANDIDATES_PER_ITEM) {
@@ -157,22 +157,24 @@ fn without_similar<'a>(
     is_from_validation: bool,
 ) -> Result<Vec<(usize, &'a Sample)>, Failure> {
     let mut similarity = SimilarityIndex::new(candidates.values());
-    // This begins with the behaviours of all candidates. Each behaviour that a training sample has too is removed.
+    // This begins with the behaviours of all candidates. Each behaviour that a training sample of any task has too is removed.
     let mut without_twin: HashSet<&str> = candidates.values().map(|sample| sample.traits.behaviour.as_str()).collect();
-    for sample in functions(dataset, |_, _| {}) {
-        let (sample, is_for_validation) = sample?;
-        similarity.count(&sample);
-        if is_from_validation && !is_for_validation && !sample.traits.behaviour.is_empty() {
+    let remove_twin = |sample: &Sample| {
+        if is_from_validation && !sample.is_for_validation && !sample.traits.behaviour.is_empty() {
             without_twin.remove(sample.traits.behaviour.as_str());
         }
+    };
+    for sample in functions(dataset, remove_twin) {
+        similarity.count(&sample?);
     }
 
     let candidates: Vec<(usize, &Sample)> = candidates.iter().map(|(draw, sample)| (draw.position, sample)).collect();
     let varied_functions: Vec<Option<&str>> = candidates.iter().map(|(_, sample)| switched_function(sample)).collect();
-    for (position, sample) in functions(dataset, |_, _| {}).enumerate() {
-        let (sample, is_for_validation) = sample?;
+    for (position, sample) in functions(dataset, |_| {}).enumerate() {
+        let sample = sample?;
         // Within a split, the variants of one function do not rule each other out.
-        let varied_function = if is_for_validation == is_from_validation { switched_function(&sample) } else { None };
+        let varied_function =
+            if sample.is_for_validation == is_from_validation { switched_function(&sample) } else { None };
         let is_itself = |index: usize| {
             let (candidate_position, _) = candidates[index];
             let is_other_variant = varied_function.is_some() && varied_functions[index] == varied_function;
@@ -225,17 +227,17 @@ fn switched_function(sample: &Sample) -> Option<&str> {
     sample.traits.switches.as_ref().map(|_| sample.function_id())
 }
 
-/// Reads one sample of each function, with whether it is for validation. A function with variants gives one for each
+/// Reads one sample of each function. A function with variants gives one for each
 /// number of rules. Passes every sample to `see`.
 fn functions<'a>(
     dataset: &'a Dataset,
-    mut see: impl FnMut(&Sample, bool) + 'a,
-) -> impl Iterator<Item = Result<(Sample, bool), Failure>> + 'a {
+    mut see: impl FnMut(&Sample) + 'a,
+) -> impl Iterator<Item = Result<Sample, Failure>> + 'a {
     let mut seen = HashSet::new();
     // Errors are kept. Of the induction samples, which ask for the function, only the first with each key is kept.
     dataset.samples().filter(move |sample| {
-        let Ok((sample, is_for_validation)) = sample else { return true };
-        see(sample, *is_for_validation);
+        let Ok(sample) = sample else { return true };
+        see(sample);
         let key = match switched_function(sample) {
             Some(function) => format!("{function}\0{:?}", sample.traits.rules),
             None => format!("{}\0{}", sample.function_name, sample.code),

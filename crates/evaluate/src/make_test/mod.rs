@@ -118,7 +118,7 @@ impl MakeTestCommand<'_> {
         let from = shell_word(self.from);
         let test = shell_word(self.out);
         print(&format!(
-            "chose {items} of {samples} samples. Before you train, remove them and their twins:\n  \
+            "chose {items} of {samples} samples\nThey are still in the training split. Remove them and their twins with: \
              case2code select {from} --exclude {test} --out TRAIN\n"
         ))
     }

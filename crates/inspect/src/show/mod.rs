@@ -33,7 +33,7 @@ pub fn describe(dataset: &Dataset, query: Option<&str>, may_have_id: IdFilter) -
 
 fn describe_first_sample(dataset: &Dataset) -> Result<Option<String>, Failure> {
     let Some(row) = dataset.samples().next() else { return Ok(None) };
-    let (sample, _is_for_validation) = row?;
+    let sample = row?;
     Ok(Some(describe_sample(&sample)))
 }
 

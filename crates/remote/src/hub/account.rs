@@ -13,6 +13,12 @@ use crate::{
 
 const LOGIN: &str = "set HF_TOKEN, or run `hf auth login`";
 
+#[derive(Clone, Copy)]
+pub(super) enum RepositoryKind {
+    Dataset,
+    Model,
+}
+
 /// The user's access to the Hub, or to a mirror of it.
 pub(super) struct Account {
     endpoint: Url,
@@ -66,32 +72,36 @@ impl Account {
         }
     }
 
-    /// Says why the Hub has refused a request about a dataset, and what to do.
-    pub fn refusal(&self, response: &Response, repository: &str) -> String {
+    /// Says why the Hub has refused a request about a repository, and what to do.
+    pub fn refusal(&self, response: &Response, kind: RepositoryKind, repository: &str) -> String {
         let status = response.status();
         let is_unauthorized = status == StatusCode::UNAUTHORIZED;
         let has_token = matches!(token(), Ok(Some(_)));
-        let page = format!("{}/datasets/{repository}", self.endpoint.origin().ascii_serialization());
+        let (noun, folder) = match kind {
+            RepositoryKind::Dataset => ("dataset", "/datasets"),
+            RepositoryKind::Model => ("model", ""),
+        };
+        let page = format!("{}{folder}/{repository}", self.endpoint.origin().ascii_serialization());
 
         match error_code(response) {
             "GatedRepo" if has_token => format!(
-                "the dataset is gated, and your token has no access: accept the terms at {page}, and let the token read gated repositories"
+                "the {noun} is gated, and your token has no access: accept the terms at {page}, and let the token read gated repositories"
             ),
-            "GatedRepo" => format!("the dataset is gated: accept the terms at {page}, and {LOGIN}"),
-            "RevisionNotFound" => "the dataset has no such revision".into(),
-            "EntryNotFound" => "the dataset has no such file or folder".into(),
+            "GatedRepo" => format!("the {noun} is gated: accept the terms at {page}, and {LOGIN}"),
+            "RevisionNotFound" => format!("the {noun} has no such revision"),
+            "EntryNotFound" => format!("the {noun} has no such file or folder"),
             "EgressLimitReached" => "the account has reached the Hub's limit for downloads".into(),
             "RepoNotFound" if has_token => {
-                "the dataset does not exist, or it is private and your token has no access".into()
+                format!("the {noun} does not exist, or it is private and your token has no access")
             }
             "" if is_unauthorized && has_token => {
-                format!("the Hub does not accept your token, or the dataset is private or does not exist; {LOGIN}")
+                format!("the Hub does not accept your token, or the {noun} is private or does not exist; {LOGIN}")
             }
             code if code == "RepoNotFound" || is_unauthorized => {
-                format!("the dataset does not exist, or it is private; for a private one, {LOGIN}")
+                format!("the {noun} does not exist, or it is private; for a private one, {LOGIN}")
             }
             _ if status == StatusCode::FORBIDDEN => format!("access denied: the Hub answers {status}"),
-            _ if status == StatusCode::NOT_FOUND => "the Hub has no such dataset, revision or file".into(),
+            _ if status == StatusCode::NOT_FOUND => format!("the Hub has no such {noun}, revision or file"),
             _ => format!("the Hub answers {status}"),
         }
     }

@@ -9,7 +9,7 @@ use url::Url;
 
 use super::{
     Commits, HubFile, HubUrl,
-    account::{Account, error_code},
+    account::{Account, RepositoryKind, error_code},
     cached,
     file::RepositoryCommit,
 };
@@ -202,7 +202,7 @@ impl HubUrl {
             let response = response?;
             if !response.status().is_success() {
                 let is_missing = response.status() == StatusCode::NOT_FOUND && error_code(&response) != "RepoNotFound";
-                let message = account.refusal(&response, &self.repository);
+                let message = account.refusal(&response, RepositoryKind::Dataset, &self.repository);
                 return if is_missing { Ok(HubAnswer::Missing { message }) } else { Err(message) };
             }
 

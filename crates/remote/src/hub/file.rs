@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use reqwest::{Response, StatusCode};
 use url::Url;
 
-use super::account::{Account, error_code};
+use super::account::{Account, RepositoryKind, error_code};
 use crate::{
     RemoteResult,
     http::{self, RangeHeader, Retries},
@@ -118,7 +118,7 @@ impl HubFile {
         let url = response.url();
         let is_refused_by_hub = url == hub_url || (account.is_on_server(url) && !error_code(response).is_empty());
         if is_refused_by_hub {
-            return Err(account.refusal(response, &self.version.repository));
+            return Err(account.refusal(response, RepositoryKind::Dataset, &self.version.repository));
         }
 
         if refused_links > MAX_REFUSED_LINKS {

@@ -4,6 +4,7 @@
 //! - `environment` finds the server and the token, and `account` sends requests with them.
 //! - `api` finds commits and lists files, and `file` reads those files.
 //! - `cached` takes the place of `api` and `file` if the Hub must not be asked, or fails.
+//! - [`model_file()`] downloads one file of a model.
 
 mod account;
 mod address;
@@ -11,12 +12,14 @@ mod api;
 mod cached;
 mod environment;
 mod file;
+mod model_file;
 
 use std::collections::BTreeMap;
 
 pub(crate) use address::HubUrl;
 pub(crate) use cached::is_out_of_reach;
 pub(crate) use file::HubFile;
+pub use model_file::{is_model_name, model_file};
 use runtime::error::Failure;
 
 use crate::wait;

@@ -246,6 +246,7 @@ impl Identity {
             add_missing_max_shard_size(&mut now);
             for settings in [&mut before, &mut now] {
                 settings.entry("max_samples").or_insert(Value::Null);
+                settings.entry("by_repository").or_insert(false.into());
             }
         }
         ensure_same_identity(&before.into(), &now.into(), location)

@@ -19,9 +19,8 @@ use runtime::{
 
 use super::{
     journal::JournalFile,
-    manifest::{self, KeptFunctions, ShardNotes},
-    mended::ReviewedFunctions,
-    screens::Screens,
+    manifest::{self, ShardNotes},
+    screens::{PassedFunctions, Screens},
     spool::SpooledRejection,
 };
 use crate::items::item_keys;
@@ -47,8 +46,8 @@ pub struct Assembly {
     pub assembler: Assembler,
     /// The format and the columns of the tables.
     pub layout: Layout,
-    /// Rejects functions that repeat earlier ones. `None` if the records have passed that check before.
-    pub screens: Option<Screens>,
+    /// Rejects functions that repeat earlier ones.
+    pub screens: Screens,
     /// The counts of the collector's rejections that belong to the shard, but are not among the entries.
     pub left_out: ShardSummary,
 }
@@ -75,7 +74,7 @@ impl Assembly {
         let notes = ShardNotes {
             of_functions: written.of_functions,
             of_collector: ShardSummary::sum([&written.of_collector, &self.left_out]),
-            kept: KeptFunctions { reviewed: screen.reviewed.into_iter().collect(), derived: screen.derived },
+            kept: screen.passed.into(),
         };
         let head = ManifestHead { schema: FORMAT, files, notes };
         self.save_manifest(&shard_manifest::encode(&head, &screen.known, &listed_items)?)?;
@@ -83,11 +82,7 @@ impl Assembly {
             file.commit()?;
         }
 
-        // Add this shard's reviewed functions to the screen, so that later shards are checked against them. The screen
-        // for derived functions does not need this, because it remembers each function while checking it.
-        if let Some(Screens::Mended(mended)) = &self.screens {
-            mended.add(self.shard, &head.notes.kept.reviewed);
-        }
+        self.screens.add_own(self.shard, &head.notes.kept);
         Ok(head.notes.summary(self.shard))
     }
 
@@ -117,25 +112,21 @@ impl Assembly {
 /// Checks the functions of one shard for repetitions, and gathers what its manifest says about them.
 struct ShardScreen<'a> {
     assembly: &'a Assembly,
-    /// Becomes [`KeptFunctions::reviewed`].
-    reviewed: ReviewedFunctions,
-    /// Becomes [`KeptFunctions::derived`].
-    derived: Vec<(u64, String)>,
+    passed: PassedFunctions,
     /// What a later run with `--exclude` needs to recognise the functions.
     known: KnownFunctions,
 }
 
 impl<'a> ShardScreen<'a> {
     fn new(assembly: &'a Assembly) -> Self {
-        Self { assembly, reviewed: ReviewedFunctions::new(), derived: Vec::new(), known: KnownFunctions::default() }
+        Self { assembly, passed: PassedFunctions::default(), known: KnownFunctions::default() }
     }
 }
 
 impl Screen for ShardScreen<'_> {
     fn objection(&mut self, function: Screened) -> anyhow::Result<Option<(Reason, String)>> {
-        let Some(screens) = &self.assembly.screens else { return Ok(None) };
         let item = self.assembly.first_item + function.index as u64;
-        screens.objection(self.assembly.shard, item, function, &mut self.reviewed, &mut self.derived)
+        self.assembly.screens.objection(self.assembly.shard, item, function, &mut self.passed)
     }
 
     fn written(&mut self, folder: &'static str, rows: Result<&[Sample], &Rejection>) -> anyhow::Result<()> {

@@ -43,6 +43,9 @@ pub struct KeptFunctions {
     pub reviewed: Vec<(u64, bool)>,
     /// For each accepted function of a run with `--derive`: the number of its item, and its program.
     pub derived: Vec<(u64, String)>,
+    /// For each behaviour in a run with `--validation`: its hash, and whether it is in that split.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub behaviours: Vec<(u64, bool)>,
 }
 
 impl ShardNotes {
@@ -72,6 +75,7 @@ pub fn kept(out: &Path, shard: u64) -> anyhow::Result<KeptFunctions> {
         None => Ok(KeptFunctions {
             reviewed: shard_files::reviewed_functions(out, shard)?,
             derived: shard_files::derived_functions(out, shard)?,
+            ..KeptFunctions::default()
         }),
     }
 }

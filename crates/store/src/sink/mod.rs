@@ -8,7 +8,7 @@
 //! - `journal` saves the outcomes of one shard as they arrive.
 //! - `spool` holds the collector's rejections until their shard is written.
 //! - [`assembly`] writes the files of a shard, in the background.
-//! - `screens`, `derived` and `mended` find duplicates among the functions that a model has written.
+//! - [`screens`] finds the duplicates that the collector cannot: among `derived` and `mended` functions, and `split_twins`.
 //! - [`manifest`] says which items a written shard contains.
 //! - [`quota`] finds the item at which `--max-samples` is reached.
 //! - [`finish`] writes the files at the end of a run, and `summary` has the text that it prints.
@@ -16,8 +16,7 @@
 //! A shard is complete when its journal and its spool together have as many items as were announced. The sink then
 //! writes the shard, and deletes the journal and the spool's file. It keeps taking outcomes meanwhile.
 //!
-//! Only the sink sees all derived and mended functions, so it has to find their duplicates. For that, it writes the
-//! shards that may have such functions in order.
+//! The shards that a screen compares with earlier ones are written in order.
 
 pub mod assembly;
 pub mod change;
@@ -27,8 +26,9 @@ pub(crate) mod journal;
 pub mod manifest;
 mod mended;
 pub mod quota;
-pub(crate) mod screens;
+pub mod screens;
 pub mod shards;
+mod split_twins;
 pub(crate) mod spool;
 pub mod state;
 mod summary;

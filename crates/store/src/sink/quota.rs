@@ -14,7 +14,7 @@ use dataset::shard::{Preview, ShardSummary};
 use parking_lot::Mutex;
 use runtime::parallel;
 
-use super::{mended::ReviewedFunctions, screens::Screens};
+use super::screens::{PassedFunctions, Screens};
 
 /// Counts samples until there are enough. Clones share the count.
 #[derive(Clone)]
@@ -29,7 +29,7 @@ struct Tally {
     most_per_function: u64,
     /// These screens see the functions before those of the sink do, so they are not shared with it.
     screens: Screens,
-    reviewed: ReviewedFunctions,
+    passed: PassedFunctions,
     counted: Yield,
     /// The first item that is not counted.
     counted_below: u64,
@@ -94,7 +94,7 @@ impl Quota {
             wanted: start.wanted,
             most_per_function: start.most_per_function,
             screens,
-            reviewed: ReviewedFunctions::new(),
+            passed: PassedFunctions::default(),
             counted: Yield { functions: written.functions(), accepted: written.accepted, samples: written.samples },
             counted_below: start.first_item,
             closed_below: start.closed_below,
@@ -191,7 +191,7 @@ impl Tally {
         let Some(function) = preview.screened else { return Ok(preview.samples) };
 
         // All functions that this process counts are screened like those of one last shard.
-        let objection = self.screens.objection(u64::MAX, item, function, &mut self.reviewed, &mut Vec::new())?;
+        let objection = self.screens.objection(u64::MAX, item, function, &mut self.passed)?;
         Ok(if objection.is_some() { preview.samples_after_objection } else { preview.samples })
     }
 

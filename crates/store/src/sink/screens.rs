@@ -1,5 +1,5 @@
-//! The sink's screens compare the functions that a model has written or mended with the benchmarks and with earlier
-//! shards. The collector cannot do that, because it sees only the input.
+//! The sink's screens compare a function with the benchmarks and with earlier shards, in ways that the collector cannot:
+//! it sees only the input, and neither what a model has written nor how a function behaves.
 
 use std::path::Path;
 
@@ -11,54 +11,113 @@ use super::{
     derived::DerivedScreen,
     manifest::{self, KeptFunctions},
     mended::{MendedScreen, ReviewedFunctions},
+    split_twins::{SplitScreen, SplitsOfBehaviours},
 };
 
-/// The screen of a run. Clones share what they know.
+/// The screens of a run. Clones share what they know.
 #[derive(Clone)]
-pub enum Screens {
+pub struct Screens {
+    /// `None` if the records have passed it before.
+    code: Option<CodeScreen>,
+    /// `None` without `--validation`.
+    splits: Option<SplitScreen>,
+}
+
+#[derive(Clone)]
+enum CodeScreen {
     /// The run has `--derive`, so a model writes all its functions.
     Derived(DerivedScreen),
     /// The functions come from the input, but a review may mend them.
     Mended(MendedScreen),
 }
 
+/// The functions of one shard that have passed the screens so far.
+#[derive(Default)]
+pub struct PassedFunctions {
+    reviewed: ReviewedFunctions,
+    derived: Vec<(u64, String)>,
+    behaviours: SplitsOfBehaviours,
+}
+
+impl From<PassedFunctions> for KeptFunctions {
+    fn from(PassedFunctions { reviewed, derived, behaviours }: PassedFunctions) -> Self {
+        Self { reviewed: reviewed.into_iter().collect(), derived, behaviours: behaviours.into_iter().collect() }
+    }
+}
+
 impl Screens {
-    /// Creates the screen of a run, and tells it the functions of the `written` shards in the folder `out`.
+    /// Creates the screens of a run, and tells them the functions of the `written` shards in the folder `out`.
     pub fn open(out: &Path, run: &Identity, written: impl Iterator<Item = u64>) -> anyhow::Result<Self> {
-        let screens = if run.derive > 0 {
-            Self::Derived(DerivedScreen::new(run)?)
+        let code = if run.derive > 0 {
+            CodeScreen::Derived(DerivedScreen::new(run)?)
         } else {
-            Self::Mended(MendedScreen::new(run.clone()))
+            CodeScreen::Mended(MendedScreen::new(run.clone()))
         };
 
+        let screens = Self { code: Some(code), ..Self::for_records_of(run) };
         for shard in written {
             screens.add(shard, &manifest::kept(out, shard)?)?;
         }
         Ok(screens)
     }
 
+    /// Creates the screens for assembling the records of a run again. Other settings may accept other functions.
+    pub fn for_records_of(run: &Identity) -> Self {
+        let has_validation = run.settings().get("validation").is_some_and(|share| !share.is_null());
+        Self { code: None, splits: has_validation.then(SplitScreen::default) }
+    }
+
+    /// Whether even a shard without reviews is compared with the earlier ones, and so must be written after them.
+    pub fn need_order(&self) -> bool {
+        matches!(self.code, Some(CodeScreen::Derived(_))) || self.splits.is_some()
+    }
+
     /// Returns the reason and the detail for rejecting the function of an item in `shard`, if it repeats something.
-    /// A function that passes is added to `reviewed` or `derived`, which have the shard's earlier functions.
+    /// A function that passes is added to `passed`.
     pub fn objection(
         &self,
         shard: u64,
         item: u64,
         function: Screened,
-        reviewed: &mut ReviewedFunctions,
-        derived: &mut Vec<(u64, String)>,
+        passed: &mut PassedFunctions,
     ) -> anyhow::Result<Option<(Reason, String)>> {
-        match self {
-            Self::Derived(screen) => screen.objection(item, function.program, function.is_accepted, derived),
-            Self::Mended(screen) => screen.objection(shard, &function, reviewed),
+        if let Some(objection) = self.splits.as_ref().and_then(|splits| splits.objection(&function, &passed.behaviours))
+        {
+            return Ok(Some(objection));
         }
+
+        let behaviour = function.behaviour_and_split.filter(|_| self.splits.is_some());
+        let objection = match &self.code {
+            Some(CodeScreen::Derived(screen)) => {
+                screen.objection(item, function.program, function.is_accepted, &mut passed.derived)?
+            }
+            Some(CodeScreen::Mended(screen)) => screen.objection(shard, &function, &mut passed.reviewed)?,
+            None => None,
+        };
+
+        if objection.is_none() {
+            passed.behaviours.extend(behaviour);
+        }
+        Ok(objection)
     }
 
-    /// Remembers the functions of a written shard, so that no later function repeats them.
+    /// Remembers the functions of a shard that an earlier process has written, so that no later function repeats them.
     pub fn add(&self, shard: u64, kept: &KeptFunctions) -> anyhow::Result<()> {
-        match self {
-            Self::Derived(screen) => screen.add(&kept.derived)?,
-            Self::Mended(screen) => screen.add(shard, &kept.reviewed),
+        if let Some(CodeScreen::Derived(screen)) = &self.code {
+            screen.add(&kept.derived)?;
         }
+        self.add_own(shard, kept);
         Ok(())
+    }
+
+    /// Like [`Self::add`], for a shard that these screens have seen. The screen for derived functions has remembered each one
+    /// while it checked it.
+    pub fn add_own(&self, shard: u64, kept: &KeptFunctions) {
+        if let Some(CodeScreen::Mended(screen)) = &self.code {
+            screen.add(shard, &kept.reviewed);
+        }
+        if let Some(splits) = &self.splits {
+            splits.add(&kept.behaviours);
+        }
     }
 }

@@ -125,7 +125,7 @@ fn assembly_of(
         has_state: false,
         assembler: Assembler::new(settings, identity.seed)?.with_variants(variants::samples::of_record),
         layout: Layout::of(settings).for_run(identity),
-        screens: Some(screens.clone()),
+        screens: screens.clone(),
         left_out: ShardSummary::default(),
     })
 }

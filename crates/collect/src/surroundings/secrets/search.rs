@@ -13,7 +13,8 @@ const IS_IN_WORD: [bool; 256] = {
     is_in_word
 };
 
-pub(crate) fn has_secret(text: &str) -> bool {
+/// Whether a text contains a password, a key or an e-mail address.
+pub fn has_secret(text: &str) -> bool {
     !find(text).is_empty()
 }
 

@@ -13,6 +13,7 @@ use crate::output::{
     answers::{Demonstration, Preference, ScoredAnswer, Transcript},
     columns::Column,
     credits::Credits,
+    documents::{self, Document},
     features,
     rows::Row,
 };
@@ -61,8 +62,10 @@ struct CardConfiguration {
 
 impl CardConfiguration {
     fn all(layout: Layout, format: &str) -> [Self; 6] {
+        let has_documents = format == documents::FORMAT;
+        let columns = if has_documents { Document::columns(layout) } else { sample_columns(layout, format) };
         [
-            Self { name: "samples", folders: Sample::FOLDERS, columns: sample_columns(layout, format) },
+            Self { name: "samples", folders: Sample::FOLDERS, columns },
             Self::of::<Demonstration>("sft", layout),
             Self::of::<Preference>("dpo", layout),
             Self::of::<Transcript>("transcripts", layout),
@@ -102,7 +105,7 @@ impl CardConfiguration {
             "transcripts" => true,
             // The format `reference` is JSON Lines too. But its samples may have further columns that the card does
             // not know, so their types are not declared.
-            "samples" => format == "jsonl",
+            "samples" => format == "jsonl" || format == documents::FORMAT,
             _ => format == "jsonl" || format == "reference",
         }
     }

@@ -29,16 +29,16 @@ impl Shards {
         }
     }
 
-    /// Queues a shard for writing, if it has all its outcomes. A shard with functions that a model has derived or
-    /// reviewed must wait for the earlier shards, because its functions are checked for duplicates against theirs.
+    /// Queues a shard for writing, if it has all its outcomes. It must wait for the earlier shards if its functions are
+    /// checked for duplicates against theirs.
     pub(super) fn note_if_complete(&mut self, shard: u64) {
         if !self.has_all_outcomes(shard) || self.state.written.contains(&shard) {
             return;
         }
 
-        let has_derived_functions = matches!(self.screens, Some(Screens::Derived(_)));
+        let screens_need_order = self.screens.as_ref().is_some_and(Screens::need_order);
         let has_reviews = self.journals.get(&shard).is_some_and(|journal| journal.has_reviews);
-        if has_derived_functions || has_reviews {
+        if screens_need_order || has_reviews {
             self.complete_in_order.insert(shard);
         } else {
             self.complete.insert(shard);
@@ -111,7 +111,7 @@ impl Shards {
             has_state: true,
             assembler: self.assembler(run)?,
             layout: Layout::of(&self.settings).for_run(&identity),
-            screens: Some(screens.clone()),
+            screens: screens.clone(),
             left_out: ShardSummary::default(),
         })
     }
