@@ -75,6 +75,7 @@ test-all: cargo ## also the long tests, the Python package, a browser, S3, Ollam
 	./tests/package/python
 	./tests/browser/run
 	./tests/services/hub
+	./tests/services/readers
 	./tests/services/s3
 	./tests/services/ollama
 	./deploy/tests/slurm

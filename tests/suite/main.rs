@@ -38,6 +38,7 @@ mod machine;
 mod max_samples;
 mod mending;
 mod metrics_doc;
+mod mixes;
 mod models;
 mod objects;
 mod operator;
