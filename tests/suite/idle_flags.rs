@@ -29,7 +29,7 @@ const WHOLE_STAGES: [(&str, &str); 4] = [
 
 /// Flags that need special input or much time to show, and `--n` where a command has its own.
 const NOT_PROBED: [(&str, &str); 5] = [
-    ("select", "sample exclude decontaminate"),
+    ("select", "sample exclude decontaminate by-repository"),
     ("vary", "skip-filters docstrings"),
     ("write-inputs", "repair-prompt"),
     ("doctor", "n prompt prompts-dir structured-prompt"),

@@ -178,6 +178,7 @@ fn sets_share_no_function_and_no_twin() {
 
     crash(folder, "select all.jsonl --sets sft=3,rl=1 --out again", "part.renamed=3");
     assert_eq!(divide("", "again"), divide("", "a"));
+    assert!(expect_exit(2, folder, "export a --for verl --out verl").contains("name one, such as a/rl"));
     assert!(expect_exit(2, folder, "select all.jsonl --sets one=1,two=1 --out a").contains("none of these sets"));
     assert!(expect_exit(2, folder, "select all.jsonl --sets sft=1,rl=1 --out a").contains("other settings"));
 }
@@ -220,6 +221,11 @@ fn a_run_keeps_twins_in_one_split_across_shards_and_a_crash() {
     let rejections = read_rejections(&folder.join("out")).expect("rejections");
     assert!(rejections.iter().any(|rejection| rejection.detail.contains("the same results")), "{rejections:?}");
 
+    let records = command(folder, "collect code --validation 0.5").output().expect("it starts").stdout;
+    write(&folder.join("records.jsonl"), records);
+    expect_exit(0, folder, &format!("run records.jsonl {RUN} --out from-records"));
+    assert_eq!(names(folder, "from-records"), names(folder, "out"));
+
     crash(folder, &format!("{line} --out again"), "part.renamed=3");
     expect_exit(0, folder, &format!("{line} --out again"));
     assert_eq!(parts(&folder.join("again")), parts(&folder.join("out")));
@@ -252,6 +258,9 @@ fn a_renamed_file_stays_held_out_and_old_readers_know_its_orders() {
     fs::copy(folder.join("run/validation/part-00000.parquet"), folder.join("mine.parquet")).expect("a copy");
     assert!(expect_exit(2, folder, "export mine.parquet --for verl --out verl").contains("held out"));
 
+    fs::rename(folder.join("run/validation"), folder.join("run/data")).expect("a new name");
+    assert!(expect_exit(2, folder, "export run --for verl --out verl").contains("held out"));
+
     let file = File::open(folder.join("mine.parquet")).expect("a file");
     let footer = ParquetMetaDataReader::new().parse_and_finish(&file).expect("a footer");
     let orders = footer.file_metadata().column_orders().expect("orders");
@@ -274,6 +283,13 @@ fn assemble_starts_from_the_settings_of_the_run() {
     );
     assert_eq!(assemble("--task induction --names keep", "kept")[0].function_name, "initials");
     assert_eq!(assemble("--format reference", "published").len(), 2);
+
+    write(&folder.join("words.toml"), "");
+    assemble("--wording words.toml", "worded");
+    expect_exit(0, folder, "assemble worded --out same-words");
+    write(&folder.join("words.toml"), "# changed");
+    assert!(expect_exit(2, folder, "assemble worded --out other-words").contains("has changed"));
+    expect_exit(0, folder, "assemble worded --wording /dev/null --out other-words");
 }
 
 #[test]
@@ -293,10 +309,11 @@ fn control_tokens_and_the_secrets_of_older_samples_stay_out() {
         row
     };
     let secret = older("secret", "code", "def spread(numbers):\n    password = 'k9Xw27Lq-5vTz'\n");
-    let rows = [secret, older("token", "completion", turn), older("fine", "function_name", "fine")];
+    let foreign = json!({ "id": "own", "function_name": "own", "prompt": "?", "completion": "<think>So.</think> 4" });
+    let rows = [secret, older("token", "completion", turn), older("fine", "function_name", "fine"), foreign];
     write_lines(&folder.join("older.jsonl"), rows);
 
     let said = expect_exit(0, folder, "select older.jsonl --out merged");
-    assert_eq!(names(folder, "merged"), ["fine"]);
-    assert!(said.contains("left a secret") && said.contains("left a control token"), "{said}");
+    assert_eq!(names(folder, "merged"), ["fine", "own"]);
+    assert!(said.contains("has a secret") && said.contains("has a control token"), "{said}");
 }

@@ -57,6 +57,7 @@ pub fn reassemble(named: &Path, out: &Path, settings: &AssembleSettings, seed: O
     let settings = settings.starting_from(run.identity.settings(), runtime::settings::is_set)?;
     let settings = &settings.with_names_of_run(&json!(run.identity));
     let seed = seed.unwrap_or(run.identity.seed);
+    ensure_wording_of_run(&run.identity, settings)?;
     // Building an assembler reports invalid settings before anything is written.
     new_assembler(settings, seed)?;
     if settings.wants_checked_abductions() {
@@ -152,6 +153,19 @@ pub fn without_checked_abductions(command: &str, out: &Path, settings: &Assemble
 
 fn new_assembler(settings: &AssembleSettings, seed: u64) -> anyhow::Result<Assembler> {
     Ok(Assembler::new(settings, seed)?.with_variants(variants::samples::of_record))
+}
+
+/// A run stores only the path and the hash of its wording file. Fails if that file is to be used, and is gone or has changed.
+fn ensure_wording_of_run(run: &Identity, settings: &AssembleSettings) -> Result<(), Failure> {
+    let Some(file) = settings.wording.as_ref().filter(|_| !runtime::settings::is_set("wording")) else { return Ok(()) };
+    if settings.identity().get("wording") == run.settings().get("wording") {
+        return Ok(());
+    }
+
+    Err(Failure::Usage(format!(
+        "the run had --wording {}, which is not there or has changed; name a file with --wording, or /dev/null for the built-in wording",
+        file.display()
+    )))
 }
 
 /// Says what the run has not done for the tasks that this command adds.

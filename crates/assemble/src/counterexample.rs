@@ -18,6 +18,7 @@ use super::{
     induction::{Helpers, given_code},
     program::PreparedProgram,
     render,
+    samples::control_token_of,
     select::ExampleSelection,
 };
 
@@ -42,7 +43,8 @@ pub fn with_counterexample(
     let prompt = extended_prompt(sample, &candidate, &selection.shown, assembler);
 
     let design = SampleDesign { given: sample.given.clone(), selection, mutants: facts.mutants, episodes_only: false };
-    finish(Sample { prompt, tokens: None, ..sample.clone() }, &candidate, design, &assembler.settings).ok()
+    let improved = finish(Sample { prompt, tokens: None, ..sample.clone() }, &candidate, design, &assembler.settings);
+    improved.ok().filter(|improved| control_token_of(improved) == control_token_of(sample))
 }
 
 /// Returns the examples of the sample, followed by the new counterexamples that a sample may contain.

@@ -28,13 +28,16 @@ pub fn assemble(executed: ExecutedFunction, assembler: &Assembler) -> Result<Vec
         sample.is_for_validation = function.validation;
     }
 
-    if !assembler.skips(Reason::ControlToken)
-        && let Some(token) = samples.iter().find_map(control_token_of)
-    {
-        let rejection = Rejection::of(&function, Reason::ControlToken, format!("a sample contains {token}"));
-        return Err(Box::new(rejection));
+    if assembler.skips(Reason::ControlToken) {
+        return Ok(samples);
     }
-    Ok(samples)
+
+    let first_token = samples.iter().find_map(control_token_of).map(str::to_owned);
+    samples.retain(|sample| control_token_of(sample).is_none());
+    match first_token.filter(|_| samples.is_empty()) {
+        Some(token) => Err(Box::new(Rejection::of(&function, Reason::ControlToken, format!("it shows {token}")))),
+        None => Ok(samples),
+    }
 }
 
 /// Returns a control token of a chat template that the prompt or the answer contains.

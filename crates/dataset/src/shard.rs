@@ -70,8 +70,8 @@ pub struct Screened {
     /// Whether a model has made this function by fixing a bug in a collected one. If the screen objects to such a
     /// function, the collected function takes its place, and no rejection is written.
     pub is_mended: bool,
-    /// The hash of its behaviour, and whether it is for validation. `None` unless it is accepted and has a behaviour.
-    pub behaviour_and_split: Option<(u64, bool)>,
+    /// For each of its samples that has a behaviour: the hash of that, and whether the sample is for validation.
+    pub behaviours: Vec<(u64, bool)>,
 }
 
 /// A shard whose files are complete, but still have their temporary names.

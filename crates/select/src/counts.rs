@@ -22,6 +22,11 @@ pub struct SelectionCounts {
     pub repeated_with_answers: u64,
     /// Samples that are kept.
     pub samples: u64,
+    /// The functions of the kept samples. 0 if an older release has counted.
+    pub functions: u64,
+    /// The hashes of their ids.
+    #[serde(skip)]
+    function_ids: HashSet<u64>,
     /// Kept samples in the validation split.
     pub validation: u64,
     /// The size of each task in each split.
@@ -101,6 +106,7 @@ impl SelectionCounts {
         size.length += u64::from(length);
 
         self.samples += 1;
+        self.functions += u64::from(self.function_ids.insert(crate::hashes::hash(&[Sample::function_id_of(id)])));
         self.validation += u64::from(sample.is_for_validation);
         self.renamed += u64::from(sample.id != id);
         if sample.traits.switched_code.is_some() {
@@ -138,6 +144,10 @@ impl SelectionCounts {
         table += "| --------- | ---------- | --------: | -----------: | -----: |\n";
         for (task, by_split) in &self.sizes {
             table.extend(by_split.iter().map(|(split, size)| row(task, split, *size)));
+            if let (Some(train), Some(held_out)) = (by_split.get(split_name(false)), by_split.get(split_name(true))) {
+                let both = Size { samples: train.samples + held_out.samples, length: train.length + held_out.length };
+                table += &row(task, "all", both);
+            }
         }
         table + &row("all", "all", Size { samples: self.samples, length: total })
     }
@@ -152,6 +162,9 @@ impl fmt::Display for SelectionCounts {
             if *without_value > 0 {
                 write!(f, " ({without_value} have no value in a column that it names)")?;
             }
+        }
+        if self.functions > 0 && self.functions < *samples {
+            write!(f, "\nthe kept samples are from {} functions", self.functions)?;
         }
         if self.variants > 0 {
             write!(f, "\n{} samples are variants of {} functions", self.variants, self.functions_with_switches)?;

@@ -2,7 +2,8 @@
 //!
 //! An input is a dataset to select from. The samples pass through one at a time. Memory holds only hashes.
 //!
-//! 1. `screens` says whether a sample meets the conditions. `twins` recognises the samples of other datasets.
+//! 1. `screens` says whether a sample meets the conditions. `twins` recognises the samples of other datasets, and `unfit` those
+//!    with secrets.
 //! 2. `selector` applies the limits that depend on earlier samples. `ids` removes repeated samples, and renames those
 //!    whose id is taken.
 //! 3. `division` gives each sample its set. Without `--sets`, there is one.
@@ -30,6 +31,7 @@ mod shares;
 pub mod sources;
 mod summary;
 mod twins;
+mod unfit;
 
 use std::path::Path;
 

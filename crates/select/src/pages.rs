@@ -48,12 +48,22 @@ pub fn card(
         format!("\nThe tokens are those of `{name}`, without special tokens and without a chat template.\n")
     });
 
+    let about_path = if training.contains("PATH") { "`PATH` is this folder. " } else { "" };
+    let what_rows_are = if has_documents(run) {
+        "Each document shows what a Python function returns for some inputs, and then the function."
+    } else if run.counts.sizes.keys().all(|task| task == "induction") {
+        "Each sample shows what a Python function returns for some inputs and asks for the function."
+    } else {
+        "An induction shows what a Python function returns and asks for the function. A deduction asks for the result of a call, \
+         and an abduction for its arguments."
+    };
+
     let text = format!(
-        "\n# Case2Code samples\n\nEach sample shows what a Python function returns for some inputs and asks for the function. All \
+        "\n# Case2Code samples\n\n{what_rows_are} All \
          outputs were recorded by\nrunning the function in a sandbox. A model has reviewed {reviewed} of the {samples} \
          samples.\n\n## Size\n\n{}{}\n## How they were made\n\nThe inputs are by {}.\n\n{}\nThey were selected like this:\n\n```\n{}\n```\n\n\
          ## Training\n\n{training}{answers}\n\
-         `PATH` is this folder. `run.json` contains the settings and counts, and `report.html` explains them.\n",
+         {about_path}`run.json` contains the settings and counts, and `report.html` explains them.\n",
         run.counts.table_of_sizes(),
         String::from_iter(tokenizer),
         Vec::from_iter(writers).join(", "),

@@ -14,11 +14,12 @@ use records::Sample;
 use runtime::{error::Failure, output_folder::SampleFiles, random::Random};
 
 use crate::{
-    SelectSettings, compat,
+    SelectSettings,
     counts::Removal,
     hashes::seeded,
     sources::public_name,
     twins::{SampleKeys, SampleSet},
+    unfit::Checks,
 };
 
 /// All conditions, in the order in which they are checked.
@@ -39,8 +40,8 @@ enum Screen {
     Benchmarks(Benchmarks),
     /// Removes training samples that a validation split has. Its steps are for another dataset's split, and for their own.
     Validation(Vec<ValidationSplit>),
-    /// Checks the samples of older releases by today's rules, which are given for each input. It has a step for each rule.
-    OlderSamples(Vec<compat::Rules>),
+    /// The checks of each input. There is a step for secrets, and one for control tokens.
+    Unfit(Vec<Checks>),
 }
 
 /// The validation split of one input.
@@ -93,7 +94,7 @@ impl Screens {
         if !splits.is_empty() {
             screens.push(Screen::Validation(splits));
         }
-        screens.push(Screen::OlderSamples(inputs.iter().map(|input| compat::Rules::of(&input.identity)).collect()));
+        screens.push(Screen::Unfit(inputs.iter().map(Checks::of).collect()));
         Ok(Self { screens })
     }
 
@@ -115,9 +116,7 @@ impl Screens {
                 "the validation split of another input has it, or a twin",
                 "the validation split of its own dataset has a twin",
             ]),
-            Screen::OlderSamples(_) => {
-                unasked(["an older release has left a secret in it", "an older release has left a control token in it"])
-            }
+            Screen::Unfit(_) => unasked(["it has a secret", "it has a control token of a chat template"]),
         });
         steps.collect()
     }
@@ -159,7 +158,7 @@ impl Screens {
                     verdicts.push(failed_if(is_for_training && is_in_other()));
                     verdicts.push(failed_if(is_for_training && has_twin_in_own()));
                 }
-                Screen::OlderSamples(rules) => verdicts.extend(rules[input].are_broken_by(sample).map(failed_if)),
+                Screen::Unfit(checks) => verdicts.extend(checks[input].faults_of(sample).map(failed_if)),
             }
             if let Some(step) = verdicts.iter().position(|verdict| *verdict != ConditionResult::Met) {
                 return Ok(Some(Objection { step, is_for_empty_value: verdicts[step] == ConditionResult::Unknown }));

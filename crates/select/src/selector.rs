@@ -152,8 +152,8 @@ impl<'a> Selector<'a> {
         let row = self.counts.items;
         self.counts.items += 1;
         if self.counts.items.is_multiple_of(256) {
-            let left: u64 = self.division.sizes().iter().sum();
-            self.progress.update(self.counts.items, None, format!("{left} are left"));
+            let kept: u64 = self.division.sizes().iter().sum();
+            self.progress.update(self.counts.items, None, format!("{kept} kept so far"));
         }
 
         let ScreenedSample { sample, length, function_keys, mut ties } = screened

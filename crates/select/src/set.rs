@@ -9,7 +9,7 @@ use dataset::{
 use runtime::{
     error::Failure,
     manifest::{Identity, Manifest},
-    output_folder::{Command, OutputFolder, SampleFiles},
+    output_folder::{Command, OutputFolder},
 };
 use serde_json::json;
 
@@ -100,11 +100,8 @@ impl<'a> Sets<'a> {
         Ok(())
     }
 
-    pub fn add(&mut self, Candidate { mut sample, id, set, length, .. }: Candidate) -> Result<(), Failure> {
+    pub fn add(&mut self, Candidate { sample, id, set, length, .. }: Candidate) -> Result<(), Failure> {
         let Some(set) = &mut self.sets[usize::from(set)] else { return Ok(()) };
-
-        // Commands read a folder with a name such as `test` as held out, so its rows say so too.
-        sample.is_for_validation |= set.name.is_some_and(SampleFiles::is_held_out);
 
         let needs_repository = self.settings.by_repository || self.settings.max_per_repository.is_some();
         set.counts.without_repository += u64::from(needs_repository && hashes::repository_of(&sample).is_none());

@@ -141,11 +141,12 @@ pub(crate) fn publishable(identity: &Identity, inputs: &[Dataset]) -> anyhow::Re
     identity.with(stored)
 }
 
-/// A list for the dataset card, with an entry for each source.
+/// A list for the dataset card, with an entry for each source, and one for the selection itself.
 pub(crate) fn list(identity: &Identity) -> String {
     let mut text = String::new();
     let sources = identity.settings().get(KEY).and_then(Value::as_array).into_iter().flatten();
-    for source in sources.filter_map(Value::as_object) {
+    let own_settings = public_settings(identity.settings());
+    for source in sources.filter_map(Value::as_object).chain([&own_settings]) {
         let command = source.get("command").and_then(Value::as_str).unwrap_or("run");
         let settings = source.iter().filter(|(name, _)| *name != "command");
         let settings = Vec::from_iter(settings.map(|(name, value)| format!("`{name} = {value}`"))).join(", ");

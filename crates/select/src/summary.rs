@@ -16,13 +16,17 @@ pub(crate) fn print(
     out: &Path,
 ) {
     if let Some(name) = set {
-        print_note!("\nthe set {name}:");
+        let percent = 100.0 * counts.samples as f64 / counts.items.max(1) as f64;
+        print_note!("\nthe set {name} has {percent:.1}% of the samples that were read:");
     }
     print_note!("{counts}");
     print_note!("{}", counts.table_of_sizes().trim_end());
 
     if settings.conditions.iter().any(|condition| condition.contains("pass_rate")) {
         inputs.iter().for_each(|input| note_rejected_samples(&input.path, inputs));
+    }
+    if counts.removed.iter().any(|removal| removal.without_value > 0 && removal.condition.contains("tokens")) {
+        tracing::warn!("the column `tokens` is empty until --tokenizer fills it");
     }
     if counts.samples == 0 {
         tracing::warn!("no sample is kept");

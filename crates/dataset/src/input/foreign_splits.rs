@@ -1,5 +1,5 @@
 //! Divides the tables of another program into training and validation. One such table may hold rows of both splits, which
-//! its column `split` marks.
+//! its column `split` marks. That column also counts in our own files, which a user may have moved.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use runtime::{error::Failure, output_folder::SampleFile};
 
 use super::{
     file_rows::rows,
-    splits::{custom_split_label, is_held_out},
+    splits::{SPLIT, custom_split_label, is_held_out},
 };
 
 /// The warning about unknown values of `split` names at most this many.
@@ -54,6 +54,23 @@ pub(super) fn divide_into_splits(
 
     training.append(&mut validation);
     Ok(training)
+}
+
+/// Moves each of our own files whose rows are held out to the validation split, whatever folder it is in now. All rows of
+/// such a file are from one split, so the first decides.
+pub(super) fn follow_first_rows(files: &mut [SampleFile]) -> Result<(), Failure> {
+    let mut has_moved_files = false;
+    for file in files.iter_mut().filter(|file| !file.is_for_validation) {
+        let first_row = rows(&file.path, Some(&["id", SPLIT])).next().transpose()?;
+        file.is_for_validation = first_row.is_some_and(|(_number, row)| is_held_out(&row));
+        has_moved_files |= file.is_for_validation;
+    }
+
+    if has_moved_files {
+        files.sort_by_key(|file| file.is_for_validation);
+        files.chunk_by_mut(|one, next| one.is_for_validation == next.is_for_validation).for_each(renumber);
+    }
+    Ok(())
 }
 
 /// Finds the splits of a file's rows. Also collects new column names, and the values of the column `split` that are not

@@ -65,6 +65,7 @@ impl Dataset {
         let SampleFiles { folder, is_whole_folder, mut files } = SampleFiles::find(path)?;
         if let Some(folder) = &folder {
             assign_splits_to_rejected_parts(&mut files, folder)?;
+            foreign_splits::follow_first_rows(&mut files)?;
         }
 
         let first_row = first_row(&files)?;

@@ -61,7 +61,10 @@ impl AssembledItem {
     pub fn apply_screen(self, index: usize, assembler: &Assembler, screen: &mut impl Screen) -> anyhow::Result<Self> {
         let Some(screened) = self.screened(index) else { return Ok(self) };
         let Some((reason, detail)) = screen.objection(screened)? else { return Ok(self) };
-        self.after_objection(reason, detail, assembler)
+
+        // The original of a mended function may have samples, and the screen has not seen those.
+        let replacement = self.after_objection(reason, detail, assembler)?;
+        if replacement.rows.is_ok() { replacement.apply_screen(index, assembler, screen) } else { Ok(replacement) }
     }
 
     /// Returns `None` unless the item is an executed function.
@@ -74,7 +77,7 @@ impl AssembledItem {
             is_accepted: self.rows.is_ok(),
             is_reviewed: self.counts.review.seen() + self.counts.review.declined > 0,
             is_mended: self.counts.review.mended > 0 && is_collected,
-            behaviour_and_split: self.rows.iter().flatten().next().and_then(behaviour_and_split),
+            behaviours: self.rows.iter().flatten().filter_map(behaviour_and_split).collect(),
         })
     }
 

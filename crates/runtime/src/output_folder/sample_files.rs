@@ -9,6 +9,7 @@ use std::{
 use super::{
     contents::{Contents, is_evaluation, is_written_by_us},
     saved_dataset::{STATE_FILE, SavedShards},
+    saved_identity,
 };
 use crate::error::Failure;
 
@@ -101,6 +102,13 @@ impl SampleFiles {
             return Err(Failure::Usage(message(&"this folder holds an evaluation, not a run")));
         }
 
+        if folder.is_none()
+            && let Some(set) = set_in(path)
+        {
+            let advice = format!("this folder holds sets that must stay apart; name one, such as {}", set.display());
+            return Err(Failure::Usage(message(&advice)));
+        }
+
         let tables = if is_whole_folder {
             tables_of_output(path)
         } else {
@@ -114,6 +122,14 @@ impl SampleFiles {
 
         Ok(Self { folder: folder.map(Path::to_owned), is_whole_folder, files: numbered(tables) })
     }
+}
+
+/// Returns a subfolder that `select --sets` has written, if the folder has one.
+fn set_in(folder: &Path) -> Option<PathBuf> {
+    let subfolders = folder.read_dir().ok()?.filter_map(|entry| Some(entry.ok()?.path())).filter(|path| path.is_dir());
+    let is_set =
+        |path: &PathBuf| matches!(saved_identity(path), Ok(Some(saved)) if saved.settings().contains_key("set"));
+    subfolders.filter(is_set).min()
 }
 
 /// Returns the canonical path. `/dev/stdin` may stand for a file that has no name, and so no canonical path. Such a

@@ -9,10 +9,10 @@ use tracing_subscriber::{
 
 use crate::repeated_errors::{self, ErrorRecorder};
 
-const DEFAULT_FILTER: &str = "info,lapin=off,rustls_platform_verifier=off,lsm_tree=warn,fjall=warn";
+const DEFAULT_FILTER: &str = "info,lapin=off,rustls_platform_verifier=off,lsm_tree=warn,fjall=warn,tk_encode=error";
 
 /// Starts logging: text on a terminal, JSON otherwise. `CASE2CODE_LOG` sets the filter. The default is `info`, without
-/// the logs of the AMQP library and the routine logs of the index.
+/// the logs of the AMQP library and the routine logs of the index and the tokenizer.
 pub fn init_logs() {
     let filter = std::env::var("CASE2CODE_LOG").unwrap_or_else(|_| DEFAULT_FILTER.into());
     let logs = tracing_subscriber::fmt::layer()

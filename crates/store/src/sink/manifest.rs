@@ -43,7 +43,7 @@ pub struct KeptFunctions {
     pub reviewed: Vec<(u64, bool)>,
     /// For each accepted function of a run with `--derive`: the number of its item, and its program.
     pub derived: Vec<(u64, String)>,
-    /// For each behaviour in a run with `--validation`: its hash, and whether it is in that split.
+    /// For each behaviour of a sample: its hash, and whether it is in the validation split.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub behaviours: Vec<(u64, bool)>,
 }

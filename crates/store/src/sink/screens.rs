@@ -19,8 +19,9 @@ use super::{
 pub struct Screens {
     /// `None` if the records have passed it before.
     code: Option<CodeScreen>,
-    /// `None` without `--validation`.
-    splits: Option<SplitScreen>,
+    /// It works without `--validation` too, because the input may bring its own splits.
+    splits: SplitScreen,
+    has_validation_flag: bool,
 }
 
 #[derive(Clone)]
@@ -63,13 +64,13 @@ impl Screens {
 
     /// Creates the screens for assembling the records of a run again. Other settings may accept other functions.
     pub fn for_records_of(run: &Identity) -> Self {
-        let has_validation = run.settings().get("validation").is_some_and(|share| !share.is_null());
-        Self { code: None, splits: has_validation.then(SplitScreen::default) }
+        let has_validation_flag = run.settings().get("validation").is_some_and(|share| !share.is_null());
+        Self { code: None, splits: SplitScreen::default(), has_validation_flag }
     }
 
     /// Whether even a shard without reviews is compared with the earlier ones, and so must be written after them.
     pub fn need_order(&self) -> bool {
-        matches!(self.code, Some(CodeScreen::Derived(_))) || self.splits.is_some()
+        matches!(self.code, Some(CodeScreen::Derived(_))) || self.has_validation_flag
     }
 
     /// Returns the reason and the detail for rejecting the function of an item in `shard`, if it repeats something.
@@ -81,12 +82,10 @@ impl Screens {
         function: Screened,
         passed: &mut PassedFunctions,
     ) -> anyhow::Result<Option<(Reason, String)>> {
-        if let Some(objection) = self.splits.as_ref().and_then(|splits| splits.objection(&function, &passed.behaviours))
-        {
+        if let Some(objection) = self.splits.objection(&function, &passed.behaviours) {
             return Ok(Some(objection));
         }
 
-        let behaviour = function.behaviour_and_split.filter(|_| self.splits.is_some());
         let objection = match &self.code {
             Some(CodeScreen::Derived(screen)) => {
                 screen.objection(item, function.program, function.is_accepted, &mut passed.derived)?
@@ -96,7 +95,7 @@ impl Screens {
         };
 
         if objection.is_none() {
-            passed.behaviours.extend(behaviour);
+            passed.behaviours.extend(function.behaviours);
         }
         Ok(objection)
     }
@@ -116,8 +115,6 @@ impl Screens {
         if let Some(CodeScreen::Mended(screen)) = &self.code {
             screen.add(shard, &kept.reviewed);
         }
-        if let Some(splits) = &self.splits {
-            splits.add(&kept.behaviours);
-        }
+        self.splits.add(&kept.behaviours);
     }
 }

@@ -24,11 +24,13 @@ impl SplitScreen {
     /// Returns the reason and the detail for rejecting a function, if an earlier one in the other split has its behaviour.
     /// `kept` has the behaviours of the function's shard so far.
     pub fn objection(&self, function: &Screened, kept: &SplitsOfBehaviours) -> Option<(Reason, String)> {
-        let (behaviour, is_for_validation) = function.behaviour_and_split?;
-        let earlier = self.is_for_validation.lock().get(&behaviour).or(kept.get(&behaviour)).copied()?;
+        let known = self.is_for_validation.lock();
+        let is_in_other_split = |(behaviour, is_for_validation): &(u64, bool)| {
+            known.get(behaviour).or(kept.get(behaviour)).is_some_and(|earlier| earlier != is_for_validation)
+        };
 
         let detail = "a function with the same results is in the other split of --validation";
-        (earlier != is_for_validation).then(|| (Reason::NearDuplicate, detail.into()))
+        function.behaviours.iter().any(is_in_other_split).then(|| (Reason::NearDuplicate, detail.into()))
     }
 
     /// Remembers the behaviours of a written shard.
