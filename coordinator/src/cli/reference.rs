@@ -126,7 +126,8 @@ fn name_with_values(option: &Arg) -> String {
     if option.get_action().takes_values() {
         words.extend(option.get_value_names().unwrap_or_default().iter().map(ToString::to_string));
     }
-    words.join(" ")
+    // A value that needs an `=` may be left out.
+    if option.is_require_equals_set() { words.join("[=") + "]" } else { words.join(" ") }
 }
 
 /// Turns a help text into Markdown sentences on one line.

@@ -14,6 +14,19 @@ const MISSING_PARTITION: &str = "__HIVE_DEFAULT_PARTITION__";
 /// The values of a row by column. Parquet, Arrow and CSV leave out empty cells.
 pub type Columns = Map<String, Value>;
 
+/// Whether a row has a value in this column that nothing else may replace. Each sample begins in the split `train`, so a
+/// folder, a key or another column that names its split knows better.
+pub fn is_filled(row: &Columns, name: &str) -> bool {
+    row.get(name).is_some_and(|value| name != "split" || value != "train")
+}
+
+/// Sets a column unless it [`is_filled`].
+pub(crate) fn fill_in(row: &mut Columns, name: &str, value: Value) {
+    if !is_filled(row, name) {
+        row.insert(name.to_owned(), value);
+    }
+}
+
 /// Whether a column has the wanted name. `Repo Name`, `repo-name` and `repoName` are all `repo_name`. But `_id` is not
 /// `id`.
 pub fn is_same(column: &str, wanted: &str) -> bool {

@@ -25,7 +25,7 @@ mod shared_file;
 mod source;
 mod table;
 
-pub use columns::{Columns, is_same, partitions, type_name};
+pub use columns::{Columns, is_filled, is_same, partitions, type_name};
 pub use container::{LFS_POINTER, is_lfs_pointer, open, open_path, open_stream};
 pub use json::replace_lone_surrogates;
 pub use nested::{list_or_object, nested_value};

@@ -149,7 +149,7 @@ impl Table {
     /// Adds the constants to a row, and the wanted columns under the names that the caller uses.
     fn complete(&self, row: &mut Columns) {
         for (name, value) in &self.constants {
-            row.entry(name).or_insert_with(|| value.clone());
+            columns::fill_in(row, name, value.clone());
         }
         columns::add_wanted(row, &self.wanted);
     }

@@ -3,7 +3,7 @@
 use std::sync::LazyLock;
 
 use records::Sample;
-use tables::{Columns, is_same};
+use tables::{Columns, is_filled, is_same};
 
 use crate::output::{Layout, columns::Column, rows::Row as _};
 
@@ -31,7 +31,7 @@ pub(super) fn with_standard_names(mut row: Columns) -> Columns {
         row.keys().filter_map(|name| respelled(name).map(|standard| (name.clone(), standard))).collect();
 
     for (name, standard) in renames {
-        let would_overwrite = row.get(standard).is_some_and(|existing| *existing != row[&name]);
+        let would_overwrite = is_filled(&row, standard) && row[standard] != row[&name];
         if !would_overwrite {
             let cell = row.shift_remove(&name).unwrap_or_default();
             row.insert(standard.to_owned(), cell);

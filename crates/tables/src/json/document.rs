@@ -5,7 +5,11 @@
 
 use serde_json::Value;
 
-use crate::{Columns, Options, columns::is_wanted, items};
+use crate::{
+    Columns, Options,
+    columns::{fill_in, is_wanted},
+    items,
+};
 
 /// Tries each layout in turn. Returns `None` if the object is a single row.
 pub(super) fn rows(object: Columns, options: &Options) -> Option<Vec<Value>> {
@@ -133,7 +137,7 @@ fn from_column_objects(object: Columns) -> Vec<Value> {
 fn with_split(mut rows: Vec<Value>, key: &str, options: &Options) -> Vec<Value> {
     if is_wanted("split", &options.columns) {
         for row in rows.iter_mut().filter_map(Value::as_object_mut) {
-            row.entry("split").or_insert_with(|| key.into());
+            fill_in(row, "split", key.into());
         }
     }
     rows
