@@ -5,7 +5,7 @@
 //! - `HASH/NAME/`: a copy of some files. `HASH` stands for their URLs and versions, so changed files get a new copy.
 //! - `files/HASH`: a hard link to each downloaded file, through which the copies share their files.
 //! - `last-HASH`: a symbolic link to the last copy of a URL.
-//! - `models--OWNER--NAME/`: see [`hub::model_file`].
+//! - `models--OWNER--NAME/`: see [`hub::model_file()`].
 //!
 //! Each part of a run keeps its status and a backup of its state in `parts/`.
 
@@ -25,7 +25,7 @@ use tempfile::NamedTempFile;
 use crate::{
     Found, Named, Object, find,
     hub::{self, Commits},
-    is_url,
+    is_url, user_cache,
 };
 
 /// With [`Needed::ToLookAt`], `rejected/` and `stages/` are each downloaded only up to this size.
@@ -55,7 +55,7 @@ pub enum Needed {
 /// As for [`find`], or the cache cannot be written.
 pub fn local_path(argument: &Path, needed: Needed) -> Result<PathBuf, Failure> {
     let Some(url) = argument.to_str().filter(|text| is_url(text)) else { return Ok(argument.to_owned()) };
-    let cache = cache_folder();
+    let cache = user_cache::folder();
 
     let found = match find_file_or_folder(url) {
         Ok(found) => found,
@@ -73,14 +73,6 @@ pub fn local_path(argument: &Path, needed: Needed) -> Result<PathBuf, Failure> {
     _ = fs::remove_file(&link);
     _ = std::os::unix::fs::symlink(std::path::absolute(&path)?, link);
     Ok(path)
-}
-
-pub(crate) fn cache_folder() -> PathBuf {
-    let user_cache = match std::env::var_os("XDG_CACHE_HOME") {
-        Some(folder) if !folder.is_empty() => PathBuf::from(folder),
-        _ => std::env::home_dir().map(|home| home.join(".cache")).unwrap_or_default(),
-    };
-    user_cache.join("case2code")
 }
 
 fn link_to_last_copy(url: &str, needed: Needed, cache: &Path) -> PathBuf {

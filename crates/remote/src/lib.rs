@@ -19,6 +19,7 @@ mod object;
 mod shared_folder;
 mod store;
 mod store_errors;
+mod user_cache;
 
 use std::sync::LazyLock;
 

@@ -11,9 +11,9 @@ use super::{
     environment::cache_folder,
 };
 use crate::{
-    RemoteResult, download,
+    RemoteResult,
     http::{self, Retries},
-    wait,
+    user_cache, wait,
 };
 
 /// Whether a text has the form of a model's name: `OWNER/NAME`, or `NAME` for some old ones.
@@ -28,7 +28,7 @@ pub fn is_model_name(text: &str) -> bool {
 /// There is no copy either, or the cache cannot be written.
 pub fn model_file(model: &str, file: &str) -> Result<PathBuf, Failure> {
     let folder_name = format!("models--{}", model.replace('/', "--"));
-    let folder = download::cache_folder().join(&folder_name);
+    let folder = user_cache::folder().join(&folder_name);
     let path = folder.join(file);
 
     let problem = match wait(fetch(model, file)) {
