@@ -25,7 +25,7 @@ const COLUMNS: [Column; 6] = [
     column("license", ColumnType::Text, "licence of the code, or `unknown`"),
 ];
 
-/// One row. Its fields are described in [`COLUMNS`].
+/// One row. `COLUMNS` describes its fields.
 #[derive(Serialize, Deserialize)]
 pub struct Document {
     id: String,
