@@ -131,7 +131,8 @@ fn a_refusal_first_names_the_way_that_keeps_paid_work() {
         let refusal = expect_exit(2, folder, &format!("run raw.jsonl --out out {FAST} {narrower}"));
         assert!(refusal.contains("keeps a part") && !refusal.contains("--exclude"), "{refusal}");
     }
-    assert!(expect_exit(0, folder, "assemble out --out plain").contains("the run had names = "));
+    expect_exit(0, folder, "assemble out --out same");
+    assert_eq!(parts(&folder.join("same")), parts(&folder.join("out")));
     follow("--max-functions 99");
     let [first, new, all] =
         ["out", "out-new1", "out-all1"].map(|name| counts(&folder.join(name))["samples"].as_u64().expect("a count"));

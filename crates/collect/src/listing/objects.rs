@@ -68,13 +68,14 @@ fn inputs_of(
 }
 
 fn input_of(name: String, object: Object) -> Input {
+    let origin = Origin::of_object(&name);
     Input {
         path: PathBuf::from(&object.url),
         kind: InputKind::of_name(&name),
         name,
         object: Some(object),
         version: None,
-        origin: Some(Origin::default().into()),
+        origin: Some(origin.into()),
     }
 }
 

@@ -24,6 +24,11 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
+    /// Returns the origin of a remote file, of which only its path in the input is known.
+    pub fn of_object(path: &str) -> Self {
+        Self { subfolder: path.split_once('/').map(|(subfolder, _)| subfolder.to_owned()), ..Self::default() }
+    }
+
     /// Returns the entries of `meta` for a file with this source. What is unknown is left out.
     pub fn meta(&self, source: &str) -> Meta {
         let Checkout { name, url, commit } = self.checkout.clone();
