@@ -22,7 +22,7 @@ use crate::{
 const TASKS: [&str; 3] = ["induction", "deduction", "abduction"];
 
 /// Writes `all.jsonl`, with each task for 200 functions in 20 repositories. Every tenth function is for validation, and
-/// every fourth is a twin of the one that comes 50 later.
+/// every fourth has the same behaviour as the one that is 100 places away.
 fn write_table(folder: &Path) {
     let row = |number: usize, task: &str| {
         let behaviour = if number.is_multiple_of(4) { number % 50 } else { number + 50 };

@@ -29,7 +29,7 @@ pub struct SelectionCounts {
     function_ids: HashSet<u64>,
     /// Kept samples in the validation split.
     pub validation: u64,
-    /// The size of each task in each split.
+    /// The number and the length of the kept samples, by task and then by split.
     pub sizes: BTreeMap<String, BTreeMap<String, Size>>,
     /// The name of the tokenizer that has measured the lengths. Without one, they are in characters.
     pub tokenizer: Option<String>,
@@ -80,9 +80,9 @@ pub struct Removal {
     pub rows: u64,
     /// The number of removed samples that have no value in a column that is used in the condition.
     pub without_value: u64,
-    /// Whether no flag has asked for the condition. It is then reported only if it has removed a sample.
+    /// Whether the summary leaves the condition out if it has removed nothing. That holds for those without a flag.
     #[serde(skip)]
-    pub(crate) is_unasked: bool,
+    pub(crate) is_hidden_at_zero: bool,
 }
 
 impl Removal {

@@ -1,4 +1,4 @@
-//! Measures the length of a row: in tokens with `--tokenizer`, and else in characters.
+//! Measures the length of a row: in tokens if there is a `--tokenizer`, and in characters otherwise.
 //!
 //! A length is that of the texts as the output stores them, without special tokens and without a chat template.
 

@@ -100,23 +100,26 @@ impl Screens {
 
     /// The steps of the summary, without counts.
     pub fn steps(&self) -> Vec<Removal> {
-        let asked = |names: Vec<String>| Vec::from_iter(names.into_iter().map(Removal::new));
-        let unasked = |names: [&str; 2]| names.map(|name| Removal { is_unasked: true, ..Removal::new(name) }).into();
+        let always_shown = |names: Vec<String>| Vec::from_iter(names.into_iter().map(Removal::new));
+        let shown_if_used =
+            |names: [&str; 2]| names.map(|name| Removal { is_hidden_at_zero: true, ..Removal::new(name) }).into();
 
         let steps = self.screens.iter().flat_map(|screen| match screen {
-            Screen::Sample(share, _) => asked(vec![format!("--sample {share}")]),
-            Screen::Tasks(_) => asked(vec!["--shares: its task has no share".into()]),
-            Screen::Documents => asked(vec!["--format text: it is no induction with examples and code".into()]),
-            Screen::Where(condition) => asked(vec![format!("--where {}", condition.text)]),
-            Screen::Exclude(name, _) => asked(vec![format!("--exclude {name}"), format!("--exclude {name}: twins")]),
-            Screen::Benchmarks(all) => {
-                asked(all.names().iter().map(|name| format!("--decontaminate {name}")).collect())
+            Screen::Sample(share, _) => always_shown(vec![format!("--sample {share}")]),
+            Screen::Tasks(_) => always_shown(vec!["--shares: its task has no share".into()]),
+            Screen::Documents => always_shown(vec!["--format text: it is no induction with examples and code".into()]),
+            Screen::Where(condition) => always_shown(vec![format!("--where {}", condition.text)]),
+            Screen::Exclude(name, _) => {
+                always_shown(vec![format!("--exclude {name}"), format!("--exclude {name}: twins")])
             }
-            Screen::Validation(_) => unasked([
+            Screen::Benchmarks(all) => {
+                always_shown(all.names().iter().map(|name| format!("--decontaminate {name}")).collect())
+            }
+            Screen::Validation(_) => shown_if_used([
                 "the validation split of another input has it, or a twin",
                 "the validation split of its own dataset has a twin",
             ]),
-            Screen::Unfit(_) => unasked(["it has a secret", "it has a control token of a chat template"]),
+            Screen::Unfit(_) => shown_if_used(["it has a secret", "it has a control token of a chat template"]),
         });
         steps.collect()
     }

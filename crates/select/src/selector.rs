@@ -215,7 +215,7 @@ impl<'a> Selector<'a> {
     /// Returns for each set the counts of what was read and removed.
     pub fn finish(mut self) -> Vec<SelectionCounts> {
         let has_rows = |removal: &Removal| removal.rows > 0;
-        self.counts.removed.retain(|removal| has_rows(removal) || !removal.is_unasked);
+        self.counts.removed.retain(|removal| has_rows(removal) || !removal.is_hidden_at_zero);
 
         let removals = [self.repeated, self.copies.step(), self.over_function_limit, self.documented_before];
         self.counts.removed.extend(removals.into_iter().filter(has_rows));

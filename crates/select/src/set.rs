@@ -82,7 +82,7 @@ impl<'a> Sets<'a> {
         self.sets.iter().all(Option::is_none)
     }
 
-    /// Lets `add_samples` add the samples of the input at this position, and then copies their answers.
+    /// Writes what is kept of one input: first its samples, which `add_samples` passes to [`Self::add`], and then their answers.
     pub fn write_input(
         &mut self,
         position: usize,

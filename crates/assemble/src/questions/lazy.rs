@@ -181,7 +181,7 @@ fn argument(name: &str, source: &str) -> (String, String) {
 }
 
 /// Returns the wanted result as an input: as it is, in a list, rearranged, its length, and its first, middle and last
-/// item. A number also becomes a text, and a text a number.
+/// item. A number such as 905 is also tried as the text '905', and the other way round.
 fn echoes(result: &str) -> Vec<String> {
     let mut echoes = vec![result.to_owned(), format!("[{result}]"), format!("[{result}, {result}]")];
     echoes.extend(rearranged(result));

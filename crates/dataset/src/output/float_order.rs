@@ -1,8 +1,8 @@
 //! Keeps Parquet files readable for Polars 1.42 and older, and for DataFusion 46.
 //!
-//! The footer of a file ends with the sort order of each column. The crate `parquet` always gives floats the total order of
-//! IEEE 754, and those readers refuse the whole file for it. Our floats are shares from 0 to 1, which the older order of their
-//! type sorts alike. So this module names that order in the finished footer.
+//! The footer of a file ends with the sort order of each column. For floats, the crate `parquet` names a new order, and those
+//! readers then refuse the whole file. This module writes the old order in its place. The two differ only for NaN and for
+//! the sign of zero, and our floats are shares from 0 to 1.
 
 use arrow_schema::Schema;
 use parquet::arrow::{ArrowSchemaConverter, ArrowWriter};
