@@ -157,7 +157,7 @@ fn identify_files(
         Some(saved) => saved.arguments.iter().map(PathBuf::from).collect(),
         None => Vec::new(),
     };
-    listing.rename_as(&saved_arguments, arguments);
+    listing.name_as(&saved_arguments, arguments);
 
     let (current, digests) = InputIdentity::of(arguments, &listing.inputs, settings)?;
     listing.digests = digests;

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from typing import Any
 
 from ._answers import sendable_answer
@@ -49,13 +50,20 @@ def with_bonus(
 
     In a list of several reward functions, TRL would count an unknown reward as 0.
     """
-
-    def total(**columns: Any) -> list[float | None]:
-        pairs = zip(reward(**columns), bonus(**columns))
-        return [None if own is None else own + weight * (extra or 0.0) for own, extra in pairs]
-
-    total.__name__ = getattr(reward, "__name__", "reward") + "_with_bonus"
+    total = partial(_total, reward, bonus, weight)  # Unlike an inner function, this can be pickled.
+    total.__dict__["__name__"] = getattr(reward, "__name__", "reward") + "_with_bonus"
     return total
+
+
+def _total(
+    reward: Callable[..., Sequence[float | None]],
+    bonus: Callable[..., Sequence[float | None]],
+    weight: float,
+    /,
+    **columns: Any,
+) -> list[float | None]:
+    pairs = zip(reward(**columns), bonus(**columns))
+    return [None if own is None else own + weight * (extra or 0.0) for own, extra in pairs]
 
 
 def _reward(answer: dict[str, Any]) -> float | None:

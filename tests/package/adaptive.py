@@ -7,6 +7,7 @@ usage: adaptive.py     or     torchrun --nproc-per-node 2 adaptive.py
 
 import json
 import os
+import pickle
 from pathlib import Path
 
 import case2code
@@ -52,6 +53,7 @@ def train(steps, resume):
 if __name__ == "__main__":
     assert with_bonus(unknown, lambda **_: [1.0])(completions=[""]) == [None]
     assert with_bonus(lambda **_: [1.0], lambda **_: [1.0], 0.5)(completions=[""]) == [1.5]
+    assert pickle.loads(pickle.dumps(with_bonus(scripted, unknown))).__name__ == "scripted_with_bonus"
     train(STEPS, resume=False)
     trainer, tasks = train(2 * STEPS, resume=True)
     everywhere = trainer.accelerator.gather_for_metrics([seen], use_gather_object=True)

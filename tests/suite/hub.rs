@@ -304,12 +304,15 @@ fn a_cache_serves_only_if_it_is_whole_and_also_while_the_hub_is_down() {
     let hub = Hub::start();
     let cache = |name: &str| hub.path(&format!(".cache/huggingface/hub/datasets--a--b/{name}"));
     write(&cache("refs/main"), "one");
+    write(&cache("snapshots/one/x/0.parquet"), stack(0, 1));
+    let offline = [("HF_HUB_OFFLINE", "1")];
+    assert!(hub.expect(3, "collect hf://datasets/a/b/x", &offline).1.contains("does not list its files"));
+    hub.expect(0, "collect hf://datasets/a/b/x/0.parquet", &offline);
+
     write(
         &cache("trees/one.json"),
         json!({"files": {"README.md": {}, "x/0.parquet": {}, "y/1.parquet": {}}}).to_string(),
     );
-    write(&cache("snapshots/one/x/0.parquet"), stack(0, 1));
-    let offline = [("HF_HUB_OFFLINE", "1")];
     for path in ["", "/*", "/*/*.parquet"] {
         assert!(hub.expect(3, &format!("collect hf://datasets/a/b{path}"), &offline).1.contains("y/1.parquet"));
     }

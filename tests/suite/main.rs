@@ -34,6 +34,7 @@ mod histories;
 mod hub;
 mod idle_flags;
 mod interface;
+mod leaks;
 mod machine;
 mod max_samples;
 mod mending;

@@ -13,7 +13,8 @@ use crate::{
     process::{Running, command, corpus, expect_exit},
 };
 
-pub struct Viewer(Running, String);
+/// The process, its address, and the token of its URL.
+pub struct Viewer(Running, String, String);
 
 impl Viewer {
     pub fn start(folder: &Path, dataset: &str) -> Self {
@@ -21,19 +22,20 @@ impl Viewer {
         let mut process = Running(command.stdout(Stdio::piped()).spawn().expect("it starts"));
         let mut line = String::new();
         BufReader::new(process.0.stdout.take().expect("it is piped")).read_line(&mut line).expect("a line");
-        Self(process, line.split('/').nth(2).expect("the address").to_owned())
+        let [address, token] = [2, 3].map(|position| line.split('/').nth(position).expect("a URL").to_owned());
+        Self(process, address, token)
     }
 
-    fn get_as(&self, host: &str, path: &str) -> String {
+    fn get(&self, path: &str) -> String {
         let mut stream = TcpStream::connect(&self.1).expect("it listens");
-        write!(stream, "GET {path} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n").expect("a request");
+        write!(stream, "GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n").expect("a request");
         let mut response = String::new();
         stream.read_to_string(&mut response).expect("a response");
         response
     }
 
     pub fn expect(&self, path: &str, text: &str) -> String {
-        let page = self.get_as(&self.1, path);
+        let page = self.get(&format!("/{}{path}", self.2));
         assert!(page.contains(text), "{path} lacks {text}: {page}");
         page
     }
@@ -46,7 +48,7 @@ fn rows_are_searched_filtered_and_paged_across_parts() {
     expect_exit(0, folder.path(), &format!("run corpus.jsonl {RUN} --min-lines 99 --out out"));
     let mut viewer = Viewer::start(folder.path(), "out");
     assert!(viewer.1.starts_with("127.0.0.1:"));
-    viewer.expect("/", "location: /rejections");
+    viewer.expect("/", "location: rejections");
     assert_eq!(viewer.expect("/rejections?page=51", "1001–1020 of 2100").matches("<article>").count(), 20);
     viewer.expect("/rejections?page=51", "row-1019<");
     viewer.expect("/rejections?page=200", "There is no such page");
@@ -56,7 +58,10 @@ fn rows_are_searched_filtered_and_paged_across_parts() {
     viewer.expect("/rejections?where=idd", "400 Bad Request");
     viewer.expect("/report.html", "2,100 of 2,100 items gave no sample");
     viewer.expect("/../run.json", "404 Not Found");
-    assert!(viewer.get_as("other.example", "/rejections").contains("403 Forbidden"));
+    let token_of_other_process = Viewer::start(folder.path(), "out").2.clone();
+    for path in ["/", "/rejections", "//report.html", &format!("/{token_of_other_process}/rejections")] {
+        assert!(viewer.get(path).contains("403 Forbidden"), "{path}");
+    }
     viewer.0.terminate();
     assert_eq!(viewer.0.wait(Duration::from_secs(60)), Some(0));
 }

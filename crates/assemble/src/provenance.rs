@@ -15,7 +15,7 @@ pub fn provenance(executed: &ExecutedFunction, run_seed: u64) -> Map<String, Val
     let generation_seed = generation.seed.map(|seed| seed & i64::MAX as u64);
 
     let mut entries = vec![
-        ("model", json!(generation.model)),
+        ("model", json!(records::public_model_name(&generation.model))),
         ("prompt", json!(generation.prompt)),
         ("prompt_sha256", json!(generation.prompt_sha256)),
         ("seed", json!(generation_seed)),

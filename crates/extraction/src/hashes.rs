@@ -1,8 +1,8 @@
 //! Computes hashes for finding functions that are equal or similar, whatever their comments, docstrings and layout.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::hash::{BuildHasher as _, Hash};
 
-use foldhash::HashMap;
+use foldhash::{HashMap, quality::FixedState};
 use python::{Module, statement::is_import, stdlib};
 use ruff_python_ast::token::TokenKind;
 use ruff_text_size::Ranged;
@@ -11,6 +11,7 @@ use super::{
     Definition, Dependencies,
     code_tokens::{code_tokens, is_layout},
     dependencies::program_statements,
+    pinned::{Pinned as _, word_hash},
 };
 
 /// The length of the word sequences in [`ngram_hashes`].
@@ -33,7 +34,7 @@ impl Fingerprint {
     }
 }
 
-/// The hashes by which a function is compared with others. They are valid only within one process.
+/// The hashes by which a function is compared with others.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SimilarityHashes {
     /// The hash of each word in the function and its context, without comments and docstrings.
@@ -69,12 +70,12 @@ fn is_word_separator(character: char) -> bool {
 fn lowercase_hash(word: &str) -> u64 {
     // A word that is in lower case already needs no copy.
     let is_lowercase = word.bytes().all(|byte| byte.is_ascii() && !byte.is_ascii_uppercase());
-    if is_lowercase { hash(word) } else { hash(&word.to_lowercase()) }
+    if is_lowercase { word_hash(word) } else { word_hash(&word.to_lowercase()) }
 }
 
-/// Hashes each sequence of [`NGRAM_WORDS`] words.
+/// Hashes each sequence of [`NGRAM_WORDS`] words. These hashes must not be stored.
 pub fn ngram_hashes(word_hashes: &[u64]) -> impl Iterator<Item = u64> {
-    word_hashes.windows(NGRAM_WORDS).map(hash)
+    word_hashes.windows(NGRAM_WORDS).map(unstored_hash)
 }
 
 /// Hashes the tokens of a function and its context, for `--collect reference`.
@@ -84,7 +85,7 @@ pub fn token_hash(module: &Module, definition: &Definition, dependencies: Option
         for token in code_tokens(module, index) {
             let text = if is_layout(token) { "" } else { &module.source[token.range()] };
             bytes.extend(text.as_bytes());
-            bytes.extend([END_OF_TOKEN, token.kind() as u8]);
+            bytes.extend([END_OF_TOKEN, token.kind().number()]);
         }
         bytes.push(END_OF_STATEMENT);
     }
@@ -155,18 +156,18 @@ pub fn shapes_of_helpers(module: &Module, dependencies: &Dependencies) -> Vec<Fi
 }
 
 /// Hashes each sequence of 5 tokens. The text of a token is hashed only for builtins and attributes. For all other
-/// tokens, such as variables and literals, only the kind of token is hashed.
+/// tokens, such as variables and literals, only the kind of token is hashed. These hashes must not be stored.
 pub fn token_sequences(module: &Module) -> std::collections::HashSet<u64> {
     let mut tokens = Vec::new();
     let mut follows_dot = false;
     for token in (0..module.statements.len()).flat_map(|index| code_tokens(module, index)) {
         let text = &module.source[token.range()];
         let keeps_text = token.kind() == TokenKind::Identifier && (follows_dot || stdlib::is_builtin(text));
-        tokens.push((token.kind() as u8, if keeps_text { text } else { "" }));
+        tokens.push((token.kind().number(), if keeps_text { text } else { "" }));
         follows_dot = token.kind() == TokenKind::Dot;
     }
 
-    tokens.windows(SEQUENCE_TOKENS).map(hash).collect()
+    tokens.windows(SEQUENCE_TOKENS).map(unstored_hash).collect()
 }
 
 /// Hashes a statement with numbers in place of its names, except for builtins and attributes.
@@ -194,11 +195,11 @@ fn structure_with<'s>(
         if is_chosen_name {
             let next_number = name_numbers.len();
             let number = *name_numbers.entry(text).or_insert(next_number);
-            bytes.extend(number.to_le_bytes());
+            bytes.extend((number as u64).to_le_bytes());
         } else if literals == LiteralValues::Hashed || !is_literal(token.kind()) {
             bytes.extend(text.as_bytes());
         }
-        bytes.extend([END_OF_TOKEN, token.kind() as u8]);
+        bytes.extend([END_OF_TOKEN, token.kind().number()]);
         follows_dot = token.kind() == TokenKind::Dot;
     }
     Fingerprint::of(&bytes)
@@ -211,10 +212,9 @@ fn is_literal(kind: TokenKind) -> bool {
     )
 }
 
-fn hash(value: &(impl Hash + ?Sized)) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    value.hash(&mut hasher);
-    hasher.finish()
+/// This hash may change with an upgrade of its library.
+fn unstored_hash(value: impl Hash) -> u64 {
+    FixedState::default().hash_one(value)
 }
 
 #[cfg(test)]

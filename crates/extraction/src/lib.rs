@@ -19,6 +19,7 @@ mod lone_method;
 pub mod methods;
 mod on_import;
 mod optional_annotations;
+mod pinned;
 mod redaction;
 mod repository;
 mod repository_file;

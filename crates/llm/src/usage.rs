@@ -33,7 +33,8 @@ pub fn saved(out: &Path) -> anyhow::Result<Usage> {
 
 /// Lets the run in the folder `to` go on from the usage in the folder `from`, whose run may be finished.
 pub fn copy(from: &Path, to: &Path) -> anyhow::Result<()> {
-    let manifest = saved_state::read_json::<serde_json::Value>(&from.join("run.json"))?;
+    let mut manifest = saved_state::read_json::<serde_json::Value>(&from.join("run.json"))?;
+    manifest.iter_mut().for_each(runtime::manifest::restore_home);
     let final_usage = manifest.and_then(|run| RunUsage::deserialize(&run["usage"]).ok());
 
     let total = match final_usage {

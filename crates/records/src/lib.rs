@@ -7,7 +7,6 @@
 //! or load.
 
 pub mod answering_models;
-mod benchmarks;
 mod comparison;
 mod compat;
 pub mod derive;
@@ -22,6 +21,7 @@ mod lineage;
 mod lines;
 pub mod message;
 mod outcome;
+mod public_names;
 pub mod reason;
 mod record;
 mod rejection;
@@ -31,7 +31,6 @@ mod skipped_rows;
 mod unread;
 pub mod variants;
 
-pub use benchmarks::benchmark_names;
 pub use comparison::{Comparison, Difference, Draws, MIN_COMPARED, Unknown};
 pub use evaluation::{
     CallStyle, Calls, EvaluationAnswer, EvaluationRequest, ExampleCall, ExecutionEnvironment, RepeatedRun, RunResult,
@@ -46,6 +45,7 @@ pub use function::{Call, Extraction, Function, KnownCall, Meta, Origin, REPOSITO
 pub use inputs::{GeneratedInputs, Generation, Method, RepairRequest, WriteMethod};
 pub use lines::{FilterCounts, line, read_record};
 pub use outcome::{ItemOutcome, StageDecision};
+pub use public_names::{benchmark_names, public_model_name};
 pub use record::{MessageBody, Record, RecordType};
 pub use rejection::{FlagCounts, RawRejection, Rejection};
 pub use sample::{Difficulty, Example, Measures, Sample, Traits, split_name, text_or_messages};

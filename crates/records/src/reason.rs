@@ -126,7 +126,7 @@ reasons! {
     Collect TooShort "too_short",
     /// With `--derive`: the function is a test, or has too little logic to derive another from.
     Collect Boilerplate "boilerplate",
-    /// The function or its context contains what looks like a password, a key, a token or a person's e-mail address.
+    /// The function or its context contains what looks like a password, a key, a token, or a person's e-mail address or telephone number.
     Collect Secret "secret",
     /// The function computes with a placeholder such as `<KEY>`, which the makers of the corpus put in place of removed
     /// text.

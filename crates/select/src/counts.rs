@@ -116,7 +116,7 @@ impl SelectionCounts {
         }
         let model =
             sample.provenance.get("model").and_then(|model| model.as_str()).or(model_of_run).unwrap_or("unknown");
-        *self.by_model.entry(crate::sources::model_name(model)).or_default() += 1;
+        *self.by_model.entry(records::public_model_name(model).to_owned()).or_default() += 1;
         self.with_local_path += u64::from(id.starts_with('/') || model.starts_with('/'));
         self.reviewed += u64::from(sample.traits.reviewed);
     }

@@ -110,8 +110,8 @@ pub fn report(run: &Manifest<SelectionCounts>, out: &Path) -> anyhow::Result<Str
         left = left.saturating_sub(step.rows);
         funnel.push(json!({"name": step.condition, "count": left}));
     }
-    let values =
-        json!({ "counts": run.counts, "funnel": funnel, "identity": serde_json::to_string_pretty(&run.identity)? });
+    let identity = format!("{:#}", runtime::manifest::without_home(&run.identity));
+    let values = json!({ "counts": run.counts, "funnel": funnel, "identity": identity });
     let values = if has_documents(run) { values } else { with_samples(values, out)? };
     pages::render(include_str!("report.html"), &values)
 }

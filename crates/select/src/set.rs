@@ -119,7 +119,7 @@ impl<'a> Sets<'a> {
 
             let mut counts = counts.with_reading(read);
             counts.removed.extend(not_drawn.get(position).into_iter().flatten().cloned());
-            counts.tokenizer = self.settings.tokenizer.as_deref().map(sources::model_name);
+            counts.tokenizer = self.settings.tokenizer.as_deref().map(records::public_model_name).map(Into::into);
 
             let out = &folder.path().to_owned();
             let run = Manifest::new(identity, counts);

@@ -71,11 +71,6 @@ pub(crate) fn public_name(path: &Path) -> String {
     path.file_name().map_or_else(|| ".".to_owned(), |name| name.to_string_lossy().into_owned())
 }
 
-/// Returns the name of a model without local folders, because a server may use a path as the name of its model.
-pub(crate) fn model_name(name: &str) -> String {
-    if name.starts_with(['/', '.', '~']) { public_name(name.as_ref()) } else { name.to_owned() }
-}
-
 /// The models and settings of each command that led to these datasets, the earliest first.
 pub fn of(inputs: &[Dataset]) -> Vec<Value> {
     let mut sources = Vec::new();
@@ -99,7 +94,7 @@ fn public_settings(settings: &Map<String, Value>) -> Map<String, Value> {
     let is_unreviewed = settings.get("review").is_some_and(|review| review == "off");
     for name in MODELS.into_iter().filter(|name| *name == "model" || !is_unreviewed) {
         if let Some(model) = settings.get(name).and_then(Value::as_str) {
-            public.insert(name.to_owned(), model_name(model).into());
+            public.insert(name.to_owned(), records::public_model_name(model).into());
         }
     }
 

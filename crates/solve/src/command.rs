@@ -233,7 +233,7 @@ impl SolveCommand<'_> {
             runner: &runner,
             source: &source,
             assembler,
-            model_name: identity.model.clone().unwrap_or_default(),
+            model_name: records::public_model_name(identity.model.as_deref().unwrap_or_default()).to_owned(),
             attempts,
             improves: !self.no_improve,
             reattempts: self.reattempts,

@@ -84,7 +84,7 @@ pub(crate) fn link(table: &str, search: &str, condition: &str, page: usize) -> S
     let pairs = [("search", search), ("where", condition), ("page", &page)];
     let mut query = form_urlencoded::Serializer::new(String::new());
     query.extend_pairs(pairs.into_iter().filter(|(_, value)| !value.is_empty()));
-    format!("/{table}?{}", query.finish()).trim_end_matches('?').to_owned()
+    format!("{table}?{}", query.finish()).trim_end_matches('?').to_owned()
 }
 
 /// Returns the page, and whether the query was valid.

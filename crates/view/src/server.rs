@@ -1,11 +1,14 @@
 //! Answers a browser.
+//!
+//! Other users of a machine can reach its ports, and so can the scripts of a website. So all pages lie in a folder with a
+//! random name, the *token*, which only the printed URL reveals. Links between the pages are relative.
 
 use std::{net::Ipv4Addr, sync::Arc};
 
 use axum::{
     Router,
-    extract::{Request, State},
-    http::{StatusCode, header},
+    extract::State,
+    http::{StatusCode, Uri, header},
     response::{Html, IntoResponse, Redirect, Response},
     routing::get,
 };
@@ -46,52 +49,56 @@ pub async fn serve(
     stop: &CancellationToken,
 ) -> Result<(), Failure> {
     let path = match conditions {
-        [] => "/".to_owned(),
+        [] => String::new(),
         [only] => viewer.path_for(only)?,
         several => viewer.path_for(&format!("({})", several.join(") and (")))?,
     };
 
-    print_note!("{}; press Ctrl-C to stop", viewer.describe());
-    print(&format!("http://{}{path}\n", listener.local_addr()?))?;
+    let mut random_bytes = [0; 16];
+    getrandom::fill(&mut random_bytes).map_err(|error| Failure::Unavailable(format!("no random numbers: {error}")))?;
+    let token = hex::encode(random_bytes);
 
-    let app = Router::new().fallback(get(answer)).with_state(Arc::new(viewer));
+    print_note!("{}; press Ctrl-C to stop", viewer.describe());
+    print(&format!("http://{}/{token}/{path}\n", listener.local_addr()?))?;
+
+    let site = Site { viewer, token_hash: blake3::hash(token.as_bytes()) };
+    let app = Router::new().fallback(get(answer)).with_state(Arc::new(site));
     Ok(stop.run_until_cancelled(axum::serve(listener, app).into_future()).await.unwrap_or(Ok(()))?)
 }
 
-async fn answer(State(viewer): State<Arc<Viewer>>, request: Request) -> Response {
-    // Another site could point its own DNS name to this machine, and its scripts could then read the pages. Such
-    // requests have that name in the header `Host`, so only local names are accepted.
-    let host = request.headers().get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
-    let name = match host.rsplit_once(':') {
-        // The colons inside an IPv6 address, such as `[::1]`, begin no port.
-        Some((name, port)) if !port.ends_with(']') => name,
-        _ => host,
-    };
-    if !["localhost", "127.0.0.1", "[::1]"].contains(&name) {
-        return (StatusCode::FORBIDDEN, "open this page as localhost or 127.0.0.1").into_response();
-    }
+struct Site {
+    viewer: Viewer,
+    /// Such hashes are compared in constant time.
+    token_hash: blake3::Hash,
+}
 
-    let uri = request.uri().clone();
-    let work = tokio::task::spawn_blocking(move || respond(&viewer, uri.path(), uri.query().unwrap_or_default()));
+async fn answer(State(site): State<Arc<Site>>, uri: Uri) -> Response {
+    let token_and_page = uri.path().trim_start_matches('/').split_once('/');
+    let Some((_, page)) = token_and_page.filter(|(token, _)| blake3::hash(token.as_bytes()) == site.token_hash) else {
+        return (StatusCode::FORBIDDEN, "open the whole URL that `case2code view` has printed").into_response();
+    };
+
+    let page = page.to_owned();
+    let work = tokio::task::spawn_blocking(move || respond(&site.viewer, &page, uri.query().unwrap_or_default()));
     let response = work.await.map_err(Failure::from).and_then(|response| response);
     let response = response.map_err(|failure| (StatusCode::INTERNAL_SERVER_ERROR, failure.to_string()));
     ([(header::CONTENT_SECURITY_POLICY, POLICY), (header::X_CONTENT_TYPE_OPTIONS, "nosniff")], response).into_response()
 }
 
 fn respond(viewer: &Viewer, path: &str, query: &str) -> Result<Response, Failure> {
-    let table = viewer.tables.iter().find(|(name, _)| path.strip_prefix('/') == Some(name));
+    let table = viewer.tables.iter().find(|(name, _)| *name == path);
     if let Some((name, store)) = table {
         let (page, is_valid) = page::render(viewer, name, store, &Query::parse(query))?;
         let status = if is_valid { StatusCode::OK } else { StatusCode::BAD_REQUEST };
         return Ok((status, Html(page)).into_response());
     }
 
-    if path == "/report.html"
+    if path == "report.html"
         && let Some(report) = &viewer.report
     {
         return Ok(Html(std::fs::read(report)?).into_response());
     }
-    if path == "/" {
+    if path.is_empty() {
         return Ok(Redirect::temporary(&viewer.first_page(query)).into_response());
     }
     Ok((StatusCode::NOT_FOUND, "there is no such page").into_response())
@@ -101,7 +108,7 @@ impl Viewer {
     fn first_page(&self, query: &str) -> String {
         let first_with_rows = self.tables.iter().find(|(_, store)| store.len() > 0);
         let (table, _) = first_with_rows.unwrap_or(&self.tables[0]);
-        format!("/{table}?{query}").trim_end_matches('?').to_owned()
+        format!("{table}?{query}").trim_end_matches('?').to_owned()
     }
 
     /// The path of the page that shows the rows that meet a condition.

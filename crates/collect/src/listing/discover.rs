@@ -12,6 +12,7 @@ use runtime::{
 };
 
 use super::{
+    arguments::{self, StoredPaths},
     folder,
     input::{InputKind, path_as_text},
     input_list::InputsBuilder,
@@ -36,15 +37,8 @@ pub struct Listing {
     pub skipped: Skipped,
     /// The hashes by which a run recognises the files. Empty until the run has computed them.
     pub digests: Digests,
-    /// Whether each file is named by its whole path, and not relative to its argument.
+    /// Whether the name of each file begins with its argument.
     has_whole_paths: bool,
-}
-
-/// A folder of a corpus that has moved since its run began.
-#[derive(PartialEq)]
-struct MovedFolder<'a> {
-    old_path: &'a Path,
-    new_path: &'a Path,
 }
 
 impl Listing {
@@ -62,35 +56,22 @@ impl Listing {
         let mut listing = Self::unchecked(arguments, settings)?;
 
         // The name of a file is part of its ids, which must be unique.
-        if has_equal_names(&listing.inputs) {
-            listing.has_whole_paths = true;
-            listing.inputs = listing.inputs.iter().map(named_by_whole_path).collect();
-        }
+        listing.has_whole_paths = has_equal_names(&listing.inputs);
+        listing.name_as(&arguments::public(arguments), arguments);
 
         probe::check(&listing.inputs, settings, &mut listing.skipped)?;
         Ok(listing)
     }
 
-    /// Restores the old names of the files after a corpus has moved. `earlier` has the arguments from before the move.
-    pub fn rename_as(&mut self, earlier: &[PathBuf], arguments: &[PathBuf]) {
-        // Names that are relative to their argument do not change with a move.
-        if !self.has_whole_paths || earlier.len() != arguments.len() {
+    /// Names the files as if the arguments were the `stored` ones. So a run keeps its ids after its corpus has moved.
+    pub fn name_as(&mut self, stored: &[PathBuf], arguments: &[PathBuf]) {
+        // Names that are relative to their argument do not depend on it.
+        if !self.has_whole_paths || stored.len() != arguments.len() {
             return;
         }
 
-        let argument_pairs = earlier.iter().zip(arguments);
-        let mut moves = Vec::from_iter(argument_pairs.filter_map(|(old, new)| MovedFolder::between(old, new)));
-        moves.dedup();
-
-        let rename = |mut input: Input| {
-            if input.object.is_none()
-                && let Some(old_path) = moves.iter().find_map(|folder| folder.old_path_of(&input.path))
-            {
-                input.name = path_as_text(&old_path);
-            }
-            input
-        };
-        self.inputs = self.inputs.iter().map(rename).collect();
+        let stored_paths = StoredPaths::new(stored, arguments);
+        self.inputs = self.inputs.iter().map(|input| named_by_whole_path(input, &stored_paths)).collect();
     }
 
     /// Like [`Self::of`], but neither makes the names unique nor checks that the files can be read.
@@ -121,29 +102,6 @@ impl Listing {
     }
 }
 
-impl<'a> MovedFolder<'a> {
-    /// Finds the move by cutting off the end that both arguments have in common. From `old/a/*.py` and `new/a/*.py`, it
-    /// learns that `old` has moved to `new`. Returns `None` if the arguments are equal.
-    fn between(old_argument: &'a Path, new_argument: &'a Path) -> Option<Self> {
-        if old_argument == new_argument {
-            return None;
-        }
-
-        let components_from_end = old_argument.iter().rev().zip(new_argument.iter().rev());
-        let common_components = components_from_end.take_while(|(old, new)| old == new).count();
-        Some(Self {
-            old_path: old_argument.ancestors().nth(common_components)?,
-            new_path: new_argument.ancestors().nth(common_components)?,
-        })
-    }
-
-    /// Returns the path that a file had before the move. Returns `None` if the file is not in this folder.
-    fn old_path_of(&self, file: &Path) -> Option<PathBuf> {
-        let path_in_folder = file.strip_prefix(self.new_path).ok()?;
-        Some(self.old_path.join(path_in_folder))
-    }
-}
-
 impl Input {
     /// Returns the files of a [`Listing`], and prints what is skipped.
     ///
@@ -162,10 +120,11 @@ fn has_equal_names(inputs: &Inputs) -> bool {
     hashes.windows(2).any(|pair| pair[0] == pair[1])
 }
 
-fn named_by_whole_path(input: Input) -> Input {
+fn named_by_whole_path(input: Input, stored_paths: &StoredPaths) -> Input {
     let name = match &input.object {
-        Some(object) => object.url.clone(),
-        None => path_as_text(&input.path),
+        Some(object) if !object.url.starts_with("file:") => object.url.clone(),
+        Some(object) => stored_paths.of(object.url.as_ref()).map_or_else(|| object.url.clone(), |it| path_as_text(&it)),
+        None => path_as_text(stored_paths.of(&input.path).as_ref().unwrap_or(&input.path)),
     };
     Input { name, ..input }
 }

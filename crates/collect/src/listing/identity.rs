@@ -9,7 +9,7 @@ use runtime::{error::Failure, format::ITEM_RULES};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::input::FileVersion;
+use super::{arguments, input::FileVersion};
 use crate::{
     CollectSettings, Digests, Input, Inputs, numbering::excluded::shard_files_of, parsing::benchmark_tables::tables_of,
 };
@@ -29,7 +29,7 @@ pub(crate) type LabelAndVersion = (String, FileVersion);
 /// Objects in a store have an ETag instead.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InputIdentity {
-    /// The command's arguments.
+    /// The command's arguments. Those of a run's input lack the start of absolute paths.
     pub arguments: Vec<String>,
     /// Number of files.
     pub files: u64,
@@ -55,7 +55,7 @@ impl InputIdentity {
         }
 
         let digests = Digests::of(inputs, settings.threads())?;
-        Ok((Self::of_versions(arguments, versions_of(&digests)), digests))
+        Ok((Self::of_versions(&arguments::public(arguments), versions_of(&digests)), digests))
     }
 
     /// Returns the identity of local files, by their paths, sizes and modification times.

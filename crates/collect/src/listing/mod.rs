@@ -3,7 +3,8 @@
 //! `discover` expands the arguments. `folder` walks local folders, `objects` lists URLs, and `file_choice` decides which of
 //! their files are read. `probe` checks that these can be read, and `identity` says whether they are still the same.
 
-pub(crate) mod card;
+pub(crate) mod arguments;
+mod card;
 pub(crate) mod digests;
 pub(crate) mod discover;
 pub(crate) mod estimate;

@@ -6,7 +6,7 @@ use serde_json::Value;
 use tables::Columns;
 
 use super::{ancestor, collected};
-use crate::CollectSettings;
+use crate::{CollectSettings, listing::input::InputKind};
 
 /// The default name of a column, and its other names. Another name counts only if no column has the default name.
 const OTHER_NAMES: [(&str, &[&str]); 7] = [
@@ -114,6 +114,17 @@ pub(crate) fn origin_under_other_names(row: &Columns) -> impl Iterator<Item = (&
         }
         Some((default_name, value_of(row, default_name)?))
     })
+}
+
+/// Removes the path of a table from a row. datatrove notes in `file_path` from which table it has read a row, and that is
+/// not the path of the code.
+pub(crate) fn remove_path_of_table(row: &mut Columns) {
+    for name in other_names(PATH[0]).iter().filter(|name| name.ends_with("file_path")) {
+        let kind = row.get(*name).and_then(Value::as_str).map(InputKind::of_name);
+        if matches!(kind, Some(InputKind::Rows | InputKind::Data)) {
+            row.shift_remove(*name);
+        }
+    }
 }
 
 fn is_origin_column(name: &str) -> bool {

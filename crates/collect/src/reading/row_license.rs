@@ -10,7 +10,10 @@ use super::{
 };
 use crate::{
     CollectSettings,
-    origin::{names::is_satisfied, rows},
+    origin::{
+        names::{Declaration, is_satisfied},
+        rows,
+    },
 };
 
 /// Returns the licence of a row: a name, or a list of names.
@@ -80,9 +83,15 @@ fn is_accepted(name: &str, settings: &CollectSettings) -> bool {
 fn names_in(license: Option<&Value>) -> Vec<&str> {
     let mut names: Vec<&str> = match license {
         Some(Value::Array(names)) => names.iter().filter_map(Value::as_str).collect(),
-        Some(Value::String(name)) => vec![name],
+        Some(Value::String(text)) => names_between_commas(text),
         _ => Vec::new(),
     };
     names.retain(|name| !name.trim().is_empty());
     names
+}
+
+/// Splits a list such as `MIT,Apache-2.0`. A single name may have a comma too, as `Apache License, Version 2.0` does.
+fn names_between_commas(text: &str) -> Vec<&str> {
+    let is_list = text.contains(',') && text.split(',').all(|name| Declaration::of_name(name).exact().is_some());
+    if is_list { text.split(',').map(str::trim).collect() } else { vec![text] }
 }

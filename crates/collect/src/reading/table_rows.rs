@@ -13,6 +13,7 @@ use tables::Columns;
 use super::{
     blobs::{self, BlobFetcher, PendingBlob},
     collected,
+    columns::remove_path_of_table,
     entry::{LocatedCode, RowEntries, RowEntry, is_sampled},
     language::{self, ONE_IN_OTHER_LANGUAGE},
     location::SourceLocation,
@@ -117,8 +118,9 @@ impl TableRows {
         }
     }
 
-    fn start_row(&self, columns: Columns) -> Result<RowAhead, Failure> {
+    fn start_row(&self, mut columns: Columns) -> Result<RowAhead, Failure> {
         let Self { settings, location, .. } = self;
+        remove_path_of_table(&mut columns);
         if let Some(skipped) = language::skip_of(&columns, settings) {
             return Ok(RowAhead::Skipped(skipped));
         }

@@ -1,16 +1,18 @@
-//! Keeps passwords, keys and e-mail addresses out of functions and rejections. `docs/collector.md` lists what is found.
+//! Keeps passwords, keys and personal data out of functions and rejections. `docs/collector.md` lists what is found.
 //!
-//! - `search` finds the secrets of a text, by their `shapes` or because they are `named` as secrets. It reads plain
-//!   text, so that it also covers comments and sources that do not parse.
+//! - `search` finds the secrets of a text, by their `shapes` or because they are `named` as secrets. `addresses` and
+//!   `phones` count as secrets too. It reads plain text, so that it also covers comments and sources that do not parse.
 //! - `passed` finds those that only the name of a parameter reveals.
 //! - Other code may repeat a secret without a telling name. So the secrets of a file and of its `project` are `known`
 //!   when a function is judged.
 //! - `masking` replaces secrets in what is stored.
 
+mod addresses;
 mod known;
 mod masking;
 mod named;
 mod passed;
+mod phones;
 mod project;
 mod search;
 mod shapes;

@@ -19,7 +19,7 @@ use super::{
     length::own_tokens,
     local_names::LocalNames,
 };
-use crate::unnamed_code::TOKEN_END;
+use crate::{pinned::Pinned as _, unnamed_code::TOKEN_END};
 
 /// The first byte of a token that is not a node. No kind of node has these numbers.
 #[derive(Clone, Copy)]
@@ -235,12 +235,12 @@ impl<'g, 'a> CanonicalWriter<'g, 'a> {
             }
             Node::ExprSlice(slice) => self.write_details([slice.lower.is_some(), slice.upper.is_some()]),
             Node::ExprDict(dict) => self.write_details(dict.iter().map(|item| item.key.is_some())),
-            Node::ExprBoolOp(operation) => self.write_details([operation.op as u8]),
-            Node::ExprBinOp(operation) => self.write_details([operation.op as u8]),
-            Node::StmtAugAssign(assignment) => self.write_details([assignment.op as u8]),
-            Node::ExprUnaryOp(operation) => self.write_details([operation.op as u8]),
-            Node::ExprCompare(comparison) => self.write_details(comparison.ops.iter().map(|op| *op as u8)),
-            Node::PatternMatchSingleton(pattern) => self.write_details([pattern.value as u8]),
+            Node::ExprBoolOp(operation) => self.write_details([operation.op.number()]),
+            Node::ExprBinOp(operation) => self.write_details([operation.op.number()]),
+            Node::StmtAugAssign(assignment) => self.write_details([assignment.op.number()]),
+            Node::ExprUnaryOp(operation) => self.write_details([operation.op.number()]),
+            Node::ExprCompare(comparison) => self.write_details(comparison.ops.iter().map(|op| op.number())),
+            Node::PatternMatchSingleton(pattern) => self.write_details([pattern.value.number()]),
             Node::PatternKeyword(keyword) => self.write_text(Tag::Fixed, &keyword.attr),
             Node::StmtTry(attempt) => self.write_details([attempt.is_star, attempt.orelse.is_empty()]),
             Node::Parameters(parameters) => {
@@ -321,7 +321,7 @@ impl<'a> SourceOrderVisitor<'a> for CanonicalWriter<'_, 'a> {
     fn enter_node(&mut self, node: Node<'a>) -> TraversalSignal {
         // Annotations are left out, so `a: int = 1` is written like `a = 1`.
         let kind = if node.kind() == NodeKind::StmtAnnAssign { NodeKind::StmtAssign } else { node.kind() };
-        self.tokens.push(kind as u8);
+        self.tokens.push(kind.number());
         self.add_to_length(own_tokens(node));
         self.write_details_of(node);
         TraversalSignal::Traverse

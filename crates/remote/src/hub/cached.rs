@@ -79,7 +79,7 @@ impl HubUrl {
         Ok(CachedSnapshot { commit, folder })
     }
 
-    /// Returns the `file://` URL of the same files in the cache. Fails if some of them are known to be missing.
+    /// Returns the `file://` URL of the same files in the cache. Fails if some of them may be missing.
     pub(crate) fn in_cache(&self, commits: &Commits) -> RemoteResult<String> {
         let snapshot = self.snapshot(commits.get(&self.name()))?;
         self.ensure_complete(&snapshot)?;
@@ -93,10 +93,15 @@ impl HubUrl {
         let tree_text = std::fs::read(folder.join(format!("../../trees/{commit}.json"))).ok();
         let Some(CachedTree { files }) = tree_text.and_then(|text| serde_json::from_slice(&text).ok()) else {
             // Older clients write no list of files. That does not matter if the URL names one file, and it is there.
-            if !folder.join(&self.path).is_file() {
-                tracing::warn!("the cache does not list the files of {}, so it may have only some", self.repository);
+            let path = folder.join(&self.path);
+            if path.is_file() {
+                return Ok(());
             }
-            return Ok(());
+            return Err(format!(
+                "the cache does not list its files, so it may have only some; repeat `hf download` with the latest \
+                 client, or pass {} in place of the URL",
+                path.display()
+            ));
         };
 
         let missing: Vec<_> = files.keys().filter(|file| self.needs(file) && !folder.join(file).exists()).collect();

@@ -6,6 +6,7 @@ use anyhow::{Context as _, bail};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value, json};
 
+use super::restore_home;
 use crate::{
     compat::{self, IdentityFormat},
     error::Failure,
@@ -315,7 +316,8 @@ fn to_object(settings: impl Serialize) -> anyhow::Result<Map<String, Value>> {
 impl TryFrom<Map<String, Value>> for Identity {
     type Error = serde_json::Error;
 
-    fn try_from(stored: Map<String, Value>) -> serde_json::Result<Self> {
+    fn try_from(mut stored: Map<String, Value>) -> serde_json::Result<Self> {
+        stored.values_mut().for_each(restore_home);
         let stored_format = IdentityFormat::of(&stored);
         let settings = stored_format.complete(&stored);
 

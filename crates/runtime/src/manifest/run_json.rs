@@ -1,9 +1,9 @@
 //! The file `run.json`, which a command writes last. It says how the output was made, and what it holds.
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::{Map, Value, json};
 
-use super::identity::Identity;
+use super::{Identity, restore_home, without_home};
 use crate::format::VERSION;
 
 /// The content of `run.json`. `C` is what the command counts.
@@ -23,7 +23,7 @@ pub struct Manifest<C> {
     #[serde(default)]
     pub counts: C,
     /// Requests, tokens and cost, as the command reports them. Null if it has not counted them.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "with_home")]
     pub usage: Value,
     /// If the run had separate worker processes, one entry for each distinct set of their settings.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -31,6 +31,12 @@ pub struct Manifest<C> {
     /// The process that has finished the run. `solve` does not record it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_process: Option<LastProcess>,
+}
+
+fn with_home<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Value, D::Error> {
+    let mut value = Value::deserialize(deserializer)?;
+    restore_home(&mut value);
+    Ok(value)
 }
 
 /// The workers that had the same settings.
@@ -76,7 +82,7 @@ impl<C: Serialize> Manifest<C> {
 
     /// The text of the file.
     pub fn to_text(&self) -> String {
-        format!("{:#}\n", json!(self))
+        format!("{:#}\n", without_home(self))
     }
 
     /// A short hash of settings and counts, for the header of the dataset card. The Python library `datasets` takes two

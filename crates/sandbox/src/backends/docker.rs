@@ -6,7 +6,7 @@ use std::{collections::HashMap, io, time::Duration};
 
 use anyhow::Context;
 use bollard::{
-    Docker as Engine,
+    API_DEFAULT_VERSION, Docker as Engine,
     container::LogOutput,
     errors::Error,
     models::{ContainerCreateBody, HostConfig, HostConfigLogConfig, ResourcesUlimits},
@@ -22,7 +22,7 @@ use tokio_util::{io::StreamReader, task::TaskTracker};
 
 use super::{
     backend::{Backend, Connection},
-    docker_context,
+    docker_context::{self, Endpoint},
     image::{self, SandboxImage},
 };
 use crate::{
@@ -183,15 +183,30 @@ impl DockerBackend {
 
 /// Connects to the engine, and waits for its first answer.
 async fn connect_to_engine() -> anyhow::Result<Engine> {
-    let engine = match docker_context::host()? {
-        Some(host) => Engine::connect_with_host(&host)?,
-        None => Engine::connect_with_defaults()?,
-    };
-    let engine = engine.with_timeout(REQUEST_DEADLINE);
+    runtime::tls::use_ring();
 
-    let answer = timeout(PING_DEADLINE, engine.ping()).await.map_err(|_| Error::RequestTimeoutError)?;
-    answer?;
-    Ok(engine)
+    let connect = async {
+        let engine = match docker_context::endpoint()? {
+            Some(endpoint) if endpoint.host.starts_with("tcp://") => connect_over_tcp(endpoint).await?,
+            Some(endpoint) => Engine::connect_with_host(&endpoint.host)?,
+            None => Engine::connect_with_defaults()?,
+        };
+        engine.ping().await?;
+        Ok(engine.with_timeout(REQUEST_DEADLINE))
+    };
+    timeout(PING_DEADLINE, connect).await.map_err(|_| Error::RequestTimeoutError)?
+}
+
+async fn connect_over_tcp(Endpoint { host, certificates }: Endpoint) -> Result<Engine, Error> {
+    let timeout_s = REQUEST_DEADLINE.as_secs();
+    let engine = match certificates {
+        None => Engine::connect_with_http(&host, timeout_s, API_DEFAULT_VERSION)?,
+        Some(folder) => {
+            let [key, certificate, authority] = ["key.pem", "cert.pem", "ca.pem"].map(|name| folder.join(name));
+            Engine::connect_with_ssl(&host, &key, &certificate, &authority, timeout_s, API_DEFAULT_VERSION)?
+        }
+    };
+    engine.negotiate_version().await
 }
 
 /// Removes the containers that a crashed worker has created but not started. All other containers end and are removed

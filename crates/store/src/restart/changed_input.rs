@@ -11,7 +11,7 @@ use std::{
 };
 
 use collect::{FileDigest, Listing};
-use runtime::{manifest::Identity, saved_state};
+use runtime::{error::Failure, manifest::Identity, saved_state};
 use serde::{
     Deserializer as _, Serializer as _,
     de::{SeqAccess, Visitor},
@@ -28,12 +28,13 @@ const MAX_NAMED: usize = 10;
 
 /// Saves the digests of the listed files in `folder`, unless they are saved already.
 ///
-/// The hash of a large file covers only a sample of it, and can miss a change. So this warns if such a file has the
-/// same hash as before, but another modification time.
-pub fn remember(folder: &Path, listing: &Listing) -> anyhow::Result<()> {
+/// # Errors
+/// A large file has the same hash as before, but another modification time. Its hash covers only a sample of it, and can
+/// miss a change.
+pub fn remember(folder: &Path, listing: &Listing) -> Result<(), Failure> {
     let mut current_digests = listing.digests.iter();
     let mut has_changed = false;
-    let mut first_touched_file = None;
+    let mut touched = FileNames::default();
 
     for_each_remembered(folder, |remembered| {
         let Some(current) = current_digests.next() else {
@@ -42,16 +43,19 @@ pub fn remember(folder: &Path, listing: &Listing) -> anyhow::Result<()> {
         };
         has_changed |= current != remembered;
 
-        let is_touched = current.hash == remembered.hash && current.sampled_at != remembered.sampled_at;
-        if is_touched && first_touched_file.is_none() {
-            first_touched_file = Some(current.name);
+        if current.hash == remembered.hash && current.sampled_at != remembered.sampled_at {
+            touched.add(&current.name);
         }
     });
 
-    if let Some(name) = first_touched_file {
-        tracing::warn!(
-            "{name} has another time; it counts as unchanged, because its size and 4 MiB of it are the same"
-        );
+    if touched.count > 0 {
+        return Err(Failure::Usage(format!(
+            "the input may have changed since the run began: it is too large to be compared whole.{}\n\
+             If these files were only copied or touched, delete {} and repeat the command. Otherwise go on in a new run, \
+             with another --out, and with this one in --exclude.",
+            touched.line("another modification time"),
+            folder.join(DIGESTS_FILE).display()
+        )));
     }
 
     let has_new_files = current_digests.next().is_some();

@@ -1,6 +1,6 @@
 //! The secrets that an item may repeat. Each rejection of the collector passes through [`KnownSecrets::mask`].
 //!
-//! A secret is a password, key or e-mail address. To mask it is to replace it with a placeholder.
+//! To mask a secret is to replace it with a placeholder.
 
 use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
 

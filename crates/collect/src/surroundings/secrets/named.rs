@@ -4,7 +4,9 @@
 
 use std::ops::Range;
 
-use super::text::{SecretSpan, count_changes, has_letter_and_digit, is_placeholder, leading, skip_leading};
+use super::text::{
+    SecretSpan, count_changes, has_letter_and_digit, is_listed, is_message, is_placeholder, leading, skip_leading,
+};
 
 const QUOTES: [char; 2] = ['"', '\''];
 
@@ -12,6 +14,9 @@ const PASSWORD_ENDINGS: [&str; 5] = ["password", "passwd", "passphrase", "secret
 const CREDENTIAL_ENDINGS: [&str; 9] =
     ["pwd", "pw", "pass", "secret", "apikey", "api_key", "api-key", "access_key", "_token"];
 const VAGUE_ENDINGS: [&str; 4] = ["key", "token", "auth", "credentials"];
+
+/// A list whose name has one of these words holds the passwords that a program refuses, and nobody's own.
+const PUBLIC_LISTS: &str = "common weak bad banned blocked forbidden blacklisted popular";
 
 /// At most this much of the line before a name is searched for the start of a comment or a string.
 const MAX_LINE_BYTES: usize = 200;
@@ -58,13 +63,15 @@ impl NameHint {
         let is_random = looks_random(value);
         let looks_secret = match self {
             Self::Password => value.len() >= 4,
+            Self::Credential if is_app_password(value) => true,
             Self::Credential => is_random || (value.len() >= 7 && has_letter_and_digit(value)),
             Self::Vague => is_random,
         };
 
         let is_path_or_pattern = !is_random && value.starts_with(['/', '^', '\\', '(', '[']);
         let is_url = value.contains("://");
-        looks_secret && !value.contains(' ') && !is_path_or_pattern && !is_url && !is_placeholder(value)
+        let is_prose = value.contains(' ') && (self == Self::Vague || is_message(value));
+        looks_secret && !is_prose && !is_path_or_pattern && !is_url && !is_placeholder(value)
     }
 
     /// What a message calls such a secret.
@@ -83,6 +90,11 @@ fn looks_random(value: &str) -> bool {
     let is_one_word = leading(value, "_-+/=.:") == value;
     let mixes_digits = is_one_word && has_letter_and_digit(value) && count_changes(value, u8::is_ascii_digit) >= 5;
     mixes_digits || count_changes(value, u8::is_ascii_uppercase) * 3 > value.len()
+}
+
+/// Whether a value has four groups of four letters, as the passwords that mail providers issue for programs do.
+fn is_app_password(value: &str) -> bool {
+    value.len() == 19 && value.split(' ').all(|group| group.len() == 4)
 }
 
 /// Whether something with this name can hold a secret.
@@ -110,20 +122,20 @@ pub(super) fn value_after(text: &str, word: Range<usize>) -> Option<SecretSpan> 
     secret_span(text, value, hint)
 }
 
-/// Finds the random-looking strings in a list that is assigned to a plural name, such as `API_KEYS`.
+/// Finds the secrets in a list that is assigned to a telling name, or that such a name is looked up in. The name may be a
+/// plural, such as `API_KEYS` or `password_list`.
 pub(super) fn values_in_list(text: &str, word: Range<usize>) -> Vec<SecretSpan> {
-    let singular = text[word.clone()].strip_suffix(['s', 'S']);
-    if !singular.is_some_and(is_telling) {
+    let name = &text[word.clone()];
+    let singular = ["s", "S", "_list", "_LIST", "List"].iter().find_map(|ending| name.strip_suffix(ending));
+    let Some(hint) = singular.and_then(NameHint::of).or_else(|| NameHint::of(name)) else { return Vec::new() };
+    if name.split('_').any(|part| is_listed(PUBLIC_LISTS, part)) {
         return Vec::new();
     }
-    let Some(list) = assigned_list(&text[word.end..]) else { return Vec::new() };
 
-    // Every second piece lies between two quotes.
-    let strings = list.split(QUOTES).skip(1).step_by(2);
-    strings
-        .filter(|value| has_letter_and_digit(value))
-        .filter_map(|value| secret_span(text, value, NameHint::Vague))
-        .collect()
+    // Names of fields in camel case look random too, but have no digits.
+    let may_be_secret = |value: &&str| hint != NameHint::Vague || has_letter_and_digit(value);
+    let values = listed_values(&text[word.end..]).into_iter().flatten();
+    values.filter(may_be_secret).filter_map(|value| secret_span(text, value, hint)).collect()
 }
 
 /// Returns the place of `value`, which must be a slice of `text`, if the hint accepts it as a secret.
@@ -132,11 +144,35 @@ fn secret_span(text: &str, value: &str, hint: NameHint) -> Option<SecretSpan> {
     hint.accepts(value).then(|| SecretSpan::new(start, value, hint.kind()))
 }
 
-/// The inside of the brackets in `names = ["…", "…"]`.
-fn assigned_list(after: &str) -> Option<&str> {
-    let value = after.trim_start_matches(['"', '\'', ' ']).strip_prefix(['=', ':'])?;
-    let inside = value.trim_start().strip_prefix(['[', '(', '{'])?;
-    Some(leading(inside, "_-+/=.:,'\" \t\r\n"))
+/// The texts in `= ["…", "…"]` and `in ("…", "…")`, and the values in `= {"user": "…"}`.
+fn listed_values(after: &str) -> Option<Vec<&str>> {
+    let after_name = after.trim_start_matches(['"', '\'', ']', ' ']);
+    let mut list = ["=", ":", "in ", "not in "].iter().find_map(|operator| after_name.strip_prefix(operator))?;
+    if after_name.starts_with(':') {
+        list = skip_leading(list.trim_start(), "_.[]|, ").strip_prefix('=').unwrap_or(list);
+    }
+    let mut rest = list.trim_start().strip_prefix(['[', '(', '{'])?;
+
+    let mut values = Vec::new();
+    while let Some(value) = literal(skip_comments(rest)) {
+        let end = value.as_ptr().addr() - rest.as_ptr().addr() + value.len();
+        let after_value = rest[end..].trim_start_matches(['"', '\'', ' ']);
+        if !after_value.starts_with(':') {
+            values.push(value);
+        }
+
+        let Some(next) = after_value.strip_prefix([',', ':']) else { break };
+        rest = next;
+    }
+    Some(values)
+}
+
+/// Skips spaces, line breaks and comments.
+fn skip_comments(mut text: &str) -> &str {
+    while let Some(comment) = text.trim_start().strip_prefix('#') {
+        text = &comment[comment.find('\n').unwrap_or(comment.len())..];
+    }
+    text.trim_start()
 }
 
 /// The second argument in `login(user, "…")` and `auth=(user, "…")`.

@@ -1,6 +1,6 @@
-//! Walks through a text, and asks `shapes` and `named` about each place where a secret can begin.
+//! Walks through a text, and asks the other modules about each place where a secret can begin.
 
-use super::{named, shapes, text::SecretSpan};
+use super::{addresses, named, phones, shapes, text::SecretSpan};
 
 /// For each byte, whether it continues a word.
 const IS_IN_WORD: [bool; 256] = {
@@ -13,7 +13,7 @@ const IS_IN_WORD: [bool; 256] = {
     is_in_word
 };
 
-/// Whether a text contains a password, a key or an e-mail address.
+/// Whether a text contains a password, a key, an e-mail address or a telephone number.
 pub fn has_secret(text: &str) -> bool {
     !find(text).is_empty()
 }
@@ -44,6 +44,11 @@ fn scan(text: &str) -> Vec<SecretSpan> {
             let length = bytes[at..].iter().take_while(|byte| IS_IN_WORD[usize::from(**byte)]).count();
             let word = at..at + length;
 
+            if byte.is_ascii_digit() {
+                findings.extend(phones::starting_at(text, at));
+            } else if phones::is_telling(&text[word.clone()]) {
+                findings.extend(phones::after_name(text, word.end));
+            }
             findings.extend(named::values_in_list(text, word.clone()));
             findings.extend(shapes::key(text, word.clone()).or_else(|| named::value_after(text, word)));
             at += length;
@@ -51,7 +56,8 @@ fn scan(text: &str) -> Vec<SecretSpan> {
         }
 
         match byte {
-            b'@' => findings.extend(shapes::address(text, at)),
+            b'@' => findings.extend(addresses::around(text, at)),
+            b'+' | b'(' => findings.extend(phones::starting_at(text, at)),
             b':' => findings.extend(shapes::url_password(text, at)),
             _ => {}
         }

@@ -1,22 +1,12 @@
-//! Finds secrets that can be recognised by their format: keys of known services, private keys, passwords in URLs and
-//! e-mail addresses.
+//! Finds secrets that can be recognised by their format: keys of known services, private keys and passwords in URLs.
 
 use std::ops::Range;
 
 use super::text::{SecretSpan, has_letter_and_digit, is_placeholder, leading};
 
-// The words of the following lists are separated by spaces.
-
-/// The keys of known services begin with one of these.
+/// The keys of known services begin with one of these, which are separated by spaces.
 const KEY_PREFIXES: &str = "ghp_ gho_ ghu_ ghs_ ghr_ github_pat_ glpat- sk- sk_live_ sk_test_ rk_live_ whsec_ xoxb- \
                             xoxp- xoxa- xoxs- xapp- AIza GOCSPX- hf_ gsk_ xai- npm_ pypi- shpat_ dop_v1_ dckr_pat_";
-/// An e-mail address must end with one of these. That distinguishes an address from a matrix product such as
-/// `a@self.weight`.
-const TOP_LEVEL_DOMAINS: &str = "com org net edu gov mil info biz dev app xyz tech online email cloud name pro io ai co me eu \
-                                 us uk de fr it es pt nl be ch at se no dk fi pl cz sk hu ro bg gr ru ua by tr il ir in pk bd \
-                                 cn tw hk jp kr sg my id vn th ph au nz ca mx br ar cl za ng ke ie is ee lt lv si hr rs fm cc";
-const EXAMPLE_DOMAINS: &str = "example test domain host foo bar yourdomain mydomain";
-const EXAMPLE_USERS: &str = "git user username name email you someone test foo example noreply no-reply";
 
 /// Finds the key that is this word of the text, or that follows it.
 pub(super) fn key(text: &str, range: Range<usize>) -> Option<SecretSpan> {
@@ -80,41 +70,4 @@ pub(super) fn url_password(text: &str, at: usize) -> Option<SecretSpan> {
 
     let start = at + "://".len() + user.len() + ":".len();
     Some(SecretSpan::new(start, password, "a password"))
-}
-
-/// Finds the e-mail address around the `@` at this position.
-pub(super) fn address(text: &str, at: usize) -> Option<SecretSpan> {
-    let before = text[..at].trim_end_matches(|letter: char| letter.is_ascii_alphanumeric() || "._+-".contains(letter));
-    let user = &text[before.len()..at];
-    let domain = leading(&text[at + 1..], "-._").trim_end_matches(['.', '-']);
-    let end = at + 1 + domain.len();
-
-    // In `mail.shop.org`, the top level is `org` and the owner is `shop`.
-    let mut labels = domain.rsplit('.');
-    let top_level = labels.next()?;
-    let owner = labels.next()?;
-    if !user.contains(char::is_alphanumeric) || !is_listed(TOP_LEVEL_DOMAINS, top_level) {
-        return None;
-    }
-
-    let is_example = owner.len() < 2
-        || is_listed(EXAMPLE_DOMAINS, owner)
-        || domain.starts_with("example.")
-        || is_listed(EXAMPLE_USERS, user);
-    // As in `https://user:password@host.org`.
-    let is_in_url =
-        before.trim_end_matches(|letter: char| letter.is_ascii_alphanumeric() || letter == ':').ends_with("//");
-    // As in `%s@shop.org` and `\n@shop.org`.
-    let is_format_or_escape = user.len() == 1 && before.ends_with(['%', '\\']);
-    // As in `a@self.net` and `a@model.net(x)`.
-    let is_matrix_product = owner == "self" || text[end..].starts_with('(');
-
-    if is_example || is_in_url || is_format_or_escape || is_matrix_product {
-        return None;
-    }
-    Some(SecretSpan { range: before.len()..end, kind: "an e-mail address" })
-}
-
-fn is_listed(list: &str, word: &str) -> bool {
-    list.split(' ').any(|entry| entry.eq_ignore_ascii_case(word))
 }

@@ -41,6 +41,33 @@ fn secrets_are_masked_in_code_and_in_broken_json() {
 }
 
 #[test]
+fn passphrases_lists_and_personal_data_are_masked_whole() {
+    for (template, secret) in [
+        ("SMTP_PASSWORD = '§'", "plum otter vane 9"),
+        ("EMAIL_PASS = '§'", "qwhd kzpe mtrn xbvu"),
+        ("smtp.login(sender, '§')", "Plum Otter Vane"),
+        ("PASSWORDS = ['Heron4mill!', '§']", "birchlane"),
+        ("password_list: list[str] = [\n    'a#b,cd',  # first\n    '§',\n]", "Birch7lane"),
+        ("passwords = {'ilsa': 'Heron4mill', 'tavi': '§'}", "Birch7lane"),
+        ("if password not in ('Heron4mill', '§'): ...", "Birch7lane"),
+        ("OWNER = '§'", "mira.quell@quellworks.studio"),
+        ("# by §.", "Tavi@OrrinLabs.co.AE"),
+        ("OWNER = '§'", "email@ilsabrandvold.com"),
+        ("send('§')", "+49 30 5839 2716"),
+        ("to='whatsapp:§'", "+919834071526"),
+        ("Call § or write.", "(415) 826-3941"),
+        ("['§']", "212-736-5091"),
+        ("{'phone_number': '§'}", "0171 583 9271"),
+        ("myMobile = §", "9834071526"),
+    ] {
+        let mut text = template.replace('§', secret);
+        mask_text(&mut text, &mut Vec::new());
+        let (before, after) = template.split_once('§').expect("a place");
+        assert!(text.ends_with(&format!("{MASK}{after}")) && text.starts_with(&before[..2]), "{text}");
+    }
+}
+
+#[test]
 fn harmless_code_has_no_secrets() {
     for text in [
         "'a@example.com', 'b@mail.example.org', 'git@github.com:a/b', a@self.weight",
@@ -50,6 +77,12 @@ fn harmless_code_has_no_secrets() {
         "token = 'NUMBER'; key = 'layer1_weights_2'; eos_token = '</s>'",
         "f'https://{user}:{password}@host', 'ftp://user:pass@host'",
         "['password', 'username']",
+        "BAD_PASSWORD = 'Wrong password, try again'; {'password': 'must be 8 characters'}",
+        "print('password:', a, 'and so'); s = 'password=' % a if b else 'c d'",
+        "COMMON_PASSWORDS = ['123456', 'qwerty']; keys = ['firstNameOfTheOldUser']",
+        "'user@gmail.com', a@layer.weight, x@self.fc.data",
+        "'+1 415 555 0132', '(123) 456-7890', phone = '9876543210', '+12025550143', '+44 20'",
+        "n+4930583927, a[0]+4930583927, +49.305839271, '2024-01-15 1200', iphone_price = 1099",
     ] {
         assert_eq!(find(text), [], "{text}");
     }

@@ -8,6 +8,10 @@ const PLACEHOLDER_PARTS: &str = "your example placeholder changeme change_me cha
 const PLACEHOLDER_WORDS: &str = "pass password passwd passphrase pwd secret token key none null true false test fake todo str \
                                  string text required optional hidden default unknown empty missing invalid weak strong";
 
+/// A value with spaces is a message, and no passphrase, if it has one of these words.
+const MESSAGE_WORDS: &str =
+    "a an the is are be was must should not no to of for at in and or too enter please wrong incorrect";
+
 /// The place of a secret in a text.
 #[derive(Debug, PartialEq)]
 pub(super) struct SecretSpan {
@@ -33,6 +37,11 @@ pub(super) fn skip_leading<'a>(text: &'a str, others: &str) -> &'a str {
     &text[leading(text, others).len()..]
 }
 
+/// Whether a list of words, which are separated by spaces, has this one.
+pub(super) fn is_listed(list: &str, word: &str) -> bool {
+    list.split(' ').any(|entry| entry.eq_ignore_ascii_case(word))
+}
+
 pub(super) fn has_letter_and_digit(text: &str) -> bool {
     text.bytes().any(|byte| byte.is_ascii_digit()) && text.bytes().any(|byte| byte.is_ascii_alphabetic())
 }
@@ -52,6 +61,15 @@ pub(super) fn is_placeholder(value: &str) -> bool {
         || has_placeholder_word(&value)
 }
 
+/// Whether a value with spaces is a label, a message or a piece of code.
+pub(super) fn is_message(value: &str) -> bool {
+    let mut words = value.split(|letter: char| !letter.is_alphanumeric());
+    value.starts_with(' ')
+        || value.ends_with([':', '.', '?', '>'])
+        || value.contains(['(', ')', '=', '%', '\\'])
+        || words.any(|word| is_listed(MESSAGE_WORDS, word) || is_listed(PLACEHOLDER_WORDS, word))
+}
+
 /// Whether a value looks like `{name}`, `<name>`, `[name]`, `$name` or `%s`.
 fn is_template(value: &str) -> bool {
     let has_braces = value.contains('{') && value.contains('}');
@@ -66,5 +84,5 @@ fn has_placeholder_word(value: &str) -> bool {
     const SEPARATORS: [char; 5] = ['_', '-', '.', ':', ' '];
     let has_only_words = value.chars().all(|letter| letter.is_ascii_alphabetic() || SEPARATORS.contains(&letter));
 
-    has_only_words && value.split(SEPARATORS).any(|word| PLACEHOLDER_WORDS.split(' ').any(|known| known == word))
+    has_only_words && value.split(SEPARATORS).any(|word| is_listed(PLACEHOLDER_WORDS, word))
 }

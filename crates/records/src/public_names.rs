@@ -1,6 +1,12 @@
-//! Gives the benchmarks of `--decontaminate` the short names by which rejections and reports call them.
+//! Gives benchmarks and models the names by which samples, rejections and reports call them. These reveal no local folders.
 
 use std::path::{Path, PathBuf};
+
+/// Returns the name of a model without local folders, because a server may use a path as the name of its model.
+pub fn public_model_name(name: &str) -> &str {
+    let is_path = name.starts_with(['/', '.', '~']);
+    Path::new(name).file_name().and_then(|last| last.to_str()).filter(|_| is_path).unwrap_or(name)
+}
 
 /// Returns a name for each argument of `--decontaminate`. A path keeps only as many of its folders as are needed to
 /// tell it from the others. A URL stays whole.
