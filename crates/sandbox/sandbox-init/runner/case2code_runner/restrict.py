@@ -14,6 +14,7 @@ from .settings import Settings
 LANDLOCK_CREATE_RULESET, LANDLOCK_ADD_RULE, LANDLOCK_RESTRICT_SELF = 444, 445, 446
 PR_SET_PDEATHSIG, PR_SET_DUMPABLE, PR_SET_NO_NEW_PRIVS = 1, 4, 38
 SIGKILL, SIGCHLD, CLONE_PARENT, CLONE_NEWPID = 9, 17, 0x8000, 0x20000000
+O_PATH = 0o10000000  # Some of conda's builds of Python lack `posix.O_PATH`.
 SECCOMP_SET_MODE_FILTER = 1
 SECCOMP_FILTER_FLAG_SPEC_ALLOW = 4  # keeps the CPU's speculative execution, which is faster
 
@@ -74,7 +75,7 @@ def restrict_files(libraries: list[str], can_execute: bool) -> bool:
     rules.append((".", all_rights & ~(make_special_files | execute | ioctl_device)))
     for path, rights in rules:
         try:
-            fd = posix.open(path, posix.O_PATH | posix.O_CLOEXEC)
+            fd = posix.open(path, O_PATH | posix.O_CLOEXEC)
         except OSError:
             continue
         if posix.fstat(fd).st_mode & 0o170000 != 0o040000:  # not a folder
