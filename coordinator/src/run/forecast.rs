@@ -113,7 +113,7 @@ impl Forecast {
     fn measure_group(&mut self) -> anyhow::Result<()> {
         if !self.group_to_measure.is_empty() {
             let group = std::mem::take(&mut self.group_to_measure);
-            self.measured_file_bytes += shard_file::size_of(&group, self.layout)? as u64;
+            self.measured_file_bytes += shard_file::size_of(group, self.layout)? as u64;
         }
         Ok(())
     }

@@ -3,7 +3,7 @@
 //! An input is a dataset to select from. The samples pass through one at a time. Memory holds only hashes.
 //!
 //! 1. `screens` says whether a sample meets the conditions. `twins` recognises the samples of other datasets, and `unfit` those
-//!    with secrets.
+//!    with secrets. `screening` runs these checks.
 //! 2. `selector` applies the limits that depend on earlier samples. `ids` removes repeated samples, and renames those
 //!    whose id is taken.
 //! 3. `division` gives each sample its set. Without `--sets`, there is one.
@@ -23,6 +23,7 @@ mod lengths;
 mod output;
 pub mod pages;
 mod pass_rates;
+mod screening;
 mod screens;
 mod selector;
 mod set;

@@ -7,7 +7,7 @@ use std::cell::LazyCell;
 
 use collect::Benchmarks;
 use dataset::{
-    input::{self, Condition, ConditionResult, Dataset},
+    input::{self, Columns, Condition, ConditionResult, Dataset},
     output::{Layout, documents::Document, rows::Row as _},
 };
 use records::Sample;
@@ -124,9 +124,22 @@ impl Screens {
         steps.collect()
     }
 
+    /// Whether a condition of `--where` reads this column.
+    pub fn read(&self, column: &str) -> bool {
+        self.conditions().any(|condition| condition.columns.contains(column))
+    }
+
+    fn conditions(&self) -> impl Iterator<Item = &Condition> {
+        self.screens
+            .iter()
+            .filter_map(|screen| if let Screen::Where(condition) = screen { Some(condition) } else { None })
+    }
+
     /// The first condition that a sample of the input at this position fails.
-    pub fn objection(&self, sample: &Sample, input: usize) -> Result<Option<Objection>, Failure> {
-        let row = LazyCell::new(|| input::as_row(sample));
+    pub fn objection(&self, sample: &mut Sample, input: usize) -> Result<Option<Objection>, Failure> {
+        let has_conditions = self.conditions().next().is_some();
+        let row = if has_conditions { input::as_row_for(sample, |name| self.read(name)) } else { Columns::new() };
+        let sample = &*sample;
         let keys = LazyCell::new(|| SampleKeys::of(sample));
         let failed_if = |has_failed| if has_failed { ConditionResult::Failed } else { ConditionResult::Met };
 

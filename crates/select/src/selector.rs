@@ -1,6 +1,6 @@
 //! Passes the samples of all inputs through the conditions and limits, and gives those that are left their sets.
 //!
-//! The conditions in `screens` run on all cores. The limits, such as `--max-per-function`, depend on the samples that
+//! The conditions in `screening` run on all cores. The limits, such as `--max-per-function`, depend on the samples that
 //! were kept before, so they see the samples in order.
 
 use std::collections::{HashMap, HashSet};
@@ -13,15 +13,19 @@ use crate::{
     copies::Copies,
     counts::{Removal, SelectionCounts},
     division::Division,
-    hashes::{self, hash},
-    ids::TakenIds,
+    hashes::hash,
+    ids::{ContentHashes, TakenIds},
     lengths::Lengths,
     pass_rates::PassRates,
+    screening::{ScreenedSample, Screening},
     screens::{Objection, Screens},
     settings::SelectSettings,
     sources,
-    twins::{SampleKeys, TwinLimit},
+    twins::TwinLimit,
 };
+
+/// A thread takes this many samples at once. To hand over each one would take as long as to screen it.
+const SAMPLES_PER_JOB: usize = 32;
 
 /// A sample that has passed the conditions and limits.
 pub(crate) struct Candidate {
@@ -34,50 +38,6 @@ pub(crate) struct Candidate {
     pub set: u8,
     /// See [`Lengths`].
     pub length: u32,
-}
-
-/// A sample that meets the conditions, with all that can be found out without looking at other samples.
-struct ScreenedSample {
-    sample: Sample,
-    length: u32,
-    /// The hashes that identify its function. Empty if no limit needs them.
-    function_keys: Vec<u64>,
-    /// See [`crate::division`]. Empty without `--sets`.
-    ties: Vec<u64>,
-}
-
-/// What the threads need to screen the samples.
-#[derive(Clone, Copy)]
-struct Screening<'a> {
-    inputs: &'a [Dataset],
-    settings: &'a SelectSettings,
-    screens: &'a Screens,
-    lengths: &'a Lengths,
-    pass_rates: Option<&'a PassRates>,
-}
-
-impl Screening<'_> {
-    /// `position` is that of the sample's input.
-    fn screen(self, mut sample: Sample, position: usize) -> Result<Result<ScreenedSample, Objection>, Failure> {
-        let Self { inputs, settings, screens, lengths, pass_rates } = self;
-        pass_rates.inspect(|rates| rates.apply(&mut sample));
-
-        // Counting tokens is slow, so it comes after the conditions unless one may need it.
-        let is_length_needed = settings.conditions.iter().any(|condition| condition.contains("tokens"));
-        let early_length = is_length_needed.then(|| lengths.measure(&mut sample)).transpose()?;
-        if let Some(objection) = screens.objection(&sample, position)? {
-            return Ok(Err(objection));
-        }
-        let length = early_length.map_or_else(|| lengths.measure(&mut sample), Ok)?;
-
-        let needs_keys = inputs.len() > 1 || settings.max_per_function.is_some();
-        let function_keys = if needs_keys { hashes::duplicate_keys(&sample) } else { Vec::new() };
-        let mut ties = if settings.sets.is_some() { SampleKeys::of(&sample).ties() } else { Vec::new() };
-        if settings.by_repository {
-            ties.extend(hashes::repository_of(&sample));
-        }
-        Ok(Ok(ScreenedSample { sample, length, function_keys, ties }))
-    }
 }
 
 /// A selection in progress.
@@ -139,9 +99,9 @@ impl<'a> Selector<'a> {
         let items_before = self.counts.items;
 
         parallel::for_each_in_order(
-            || samples.next(),
-            |sample| screening.screen(sample?, position),
-            |screened| self.decide(screened?, position).map_or(Ok(()), &mut take),
+            || Some(Vec::from_iter(samples.by_ref().take(SAMPLES_PER_JOB))).filter(|job| !job.is_empty()),
+            |job| Vec::from_iter(job.into_iter().map(|sample| screening.screen(sample?, position))),
+            |job| job.into_iter().try_for_each(|screened| self.decide(screened?, position).map_or(Ok(()), &mut take)),
         )?;
         self.counts.inputs.push((sources::public_name(&input.path), self.counts.items - items_before));
         Ok(())
@@ -156,27 +116,34 @@ impl<'a> Selector<'a> {
             self.progress.update(self.counts.items, None, format!("{kept} kept so far"));
         }
 
-        let ScreenedSample { sample, length, function_keys, mut ties } = screened
+        let ScreenedSample { sample, length, content, function_keys, mut ties } = screened
             .inspect_err(|objection| self.counts.removed[objection.step].add(objection.is_for_empty_value))
             .ok()?;
-        let id = self.id_within_limits(&sample, &function_keys, position)?;
+        let id = self.id_within_limits(&sample, content, &function_keys, position)?;
 
         if !ties.is_empty() {
             ties.push(hash(&["id", Sample::function_id_of(&id)]));
         }
         let set = self.division.set_of(&id, &ties)?;
 
-        self.note_for_limits(&sample, &id, function_keys, position);
+        self.ids.take(&id, content);
+        self.note_for_limits(&sample, function_keys, position);
         Some(Candidate { row, sample, id, set, length })
     }
 
     /// Returns the id under which a sample can be kept, or `None` if a limit removes it.
-    fn id_within_limits(&mut self, sample: &Sample, function_keys: &[u64], position: usize) -> Option<String> {
+    fn id_within_limits(
+        &mut self,
+        sample: &Sample,
+        content: ContentHashes,
+        function_keys: &[u64],
+        position: usize,
+    ) -> Option<String> {
         if function_keys.iter().any(|key| self.copies.is_copy(*key, position, sample)) {
             self.copies.count_removed();
             return None;
         }
-        let Some(id) = self.ids.free_id(sample) else {
+        let Some(id) = self.ids.free_id(sample, content) else {
             self.repeated.rows += 1;
             let has_answers = sample.difficulty.as_ref().is_some_and(|difficulty| difficulty.attempts > 0);
             self.counts.repeated_with_answers += u64::from(has_answers);
@@ -202,14 +169,13 @@ impl<'a> Selector<'a> {
     }
 
     /// Notes a kept sample for the limits on later samples.
-    fn note_for_limits(&mut self, sample: &Sample, id: &str, function_keys: Vec<u64>, position: usize) {
+    fn note_for_limits(&mut self, sample: &Sample, function_keys: Vec<u64>, position: usize) {
         for key in function_keys {
             if self.screening.settings.max_per_function.is_some() {
                 *self.kept_per_function.entry(key).or_default() += 1;
             }
             self.copies.keep(key, position, sample);
         }
-        self.ids.take(id, sample);
     }
 
     /// Returns for each set the counts of what was read and removed.

@@ -1,13 +1,17 @@
 //! Turns the cells of Arrow's columns into JSON. Parquet is decoded into such columns too.
 
-use std::{borrow::Cow, sync::Arc};
+use std::{borrow::Cow, ops::Range, sync::Arc};
 
-use arrow_array::{Array, ArrayRef, RecordBatch, cast::AsArray};
+use arrow_array::{Array, ArrayRef, RecordBatch, cast::AsArray, types::Int32Type};
 use arrow_cast::cast;
 use arrow_json::writer::{EncoderOptions, make_encoder};
 use arrow_schema::{ArrowError, DataType, Field, FieldRef, Schema};
+use serde_json::Value;
 
-use crate::{Columns, RowError};
+use crate::{Columns, Options, RowError};
+
+/// Most cells that are written as JSON fit into this size.
+const JSON_BYTES: usize = 4096;
 
 /// One column of a batch of rows.
 #[derive(Clone)]
@@ -79,30 +83,37 @@ fn with_types(field: &Field, change: &impl Fn(DataType) -> DataType) -> FieldRef
 pub(crate) fn row_at(
     batch: &[ArrowColumn],
     at: usize,
-    max_bytes: u64,
+    options: &Options,
 ) -> Result<Result<Columns, RowError>, ArrowError> {
+    let max_bytes = options.max_row_bytes;
     let filled = || batch.iter().filter(|column| column.cells.is_valid(at) && !column.cells.data_type().is_null());
 
     // Texts are measured before anything is copied. The size of other values is known only when they are written.
-    let mut row_bytes = filled().map(|column| text_bytes(&column.cells, at)).sum();
+    let mut row_bytes = filled().map(|column| text_bytes(&column.cells, at..at + 1)).sum();
     if row_bytes > max_bytes {
         let longest = filled().filter_map(|column| text_at(&column.cells, at)).max_by_key(|text| text.len());
         return Ok(Err(RowError::too_large(row_bytes, longest.unwrap_or_default().as_bytes())));
     }
 
-    let mut row = Columns::new();
+    let mut row = Columns::with_capacity(batch.len());
     for ArrowColumn { field, cells } in filled() {
-        if let Some(text) = text_or_code_at(cells, at, max_bytes) {
-            row.insert(field.name().clone(), text.into());
+        if let Some(value) = scalar_at(cells, at, max_bytes) {
+            row.insert(field.name().clone(), value);
             continue;
         }
 
-        let mut json = Vec::new();
+        let mut json = Vec::with_capacity(JSON_BYTES);
         make_encoder(field, cells, &EncoderOptions::default())?.encode(at, &mut json);
         // The texts inside this cell are counted already.
-        row_bytes += (json.len() as u64).saturating_sub(text_bytes(cells, at));
+        row_bytes += (json.len() as u64).saturating_sub(text_bytes(cells, at..at + 1));
         if row_bytes > max_bytes {
             return Ok(Err(RowError::too_large(row_bytes, &json)));
+        }
+
+        if options.unparsed_column == Some(field.name().as_str()) {
+            let text = String::from_utf8(json).map_err(|error| ArrowError::JsonError(error.to_string()))?;
+            row.insert(field.name().clone(), text.into());
+            continue;
         }
 
         match serde_json::from_slice(&json) {
@@ -111,6 +122,15 @@ pub(crate) fn row_at(
         };
     }
     Ok(Ok(row))
+}
+
+/// Converts the most common cells, without a detour through the text of JSON. Returns `None` for the others.
+fn scalar_at(cells: &dyn Array, at: usize, max_bytes: u64) -> Option<Value> {
+    match cells.data_type() {
+        DataType::Boolean => Some(cells.as_boolean().value(at).into()),
+        DataType::Int32 => Some(cells.as_primitive::<Int32Type>().value(at).into()),
+        _ => text_or_code_at(cells, at, max_bytes).map(Value::from),
+    }
 }
 
 /// Returns the text of a cell. A binary cell is decoded to text too, if it looks like source code.
@@ -145,15 +165,27 @@ fn bytes_at(cells: &dyn Array, at: usize) -> Option<&[u8]> {
     }
 }
 
-/// Adds up the sizes of all texts in a cell, without copying them.
-fn text_bytes(cells: &dyn Array, at: usize) -> u64 {
-    let sum_over = |items: &dyn Array| (0..items.len()).map(|at| text_bytes(items, at)).sum();
+/// Adds up the sizes of all texts in some rows of a column, without copying them.
+fn text_bytes(cells: &dyn Array, rows: Range<usize>) -> u64 {
+    fn spanned(offsets: &[impl Copy + Into<i64>], rows: Range<usize>) -> Range<usize> {
+        offsets[rows.start].into() as usize..offsets[rows.end].into() as usize
+    }
 
     match cells.data_type() {
-        DataType::List(_) => sum_over(&cells.as_list::<i32>().value(at)),
-        DataType::LargeList(_) => sum_over(&cells.as_list::<i64>().value(at)),
-        DataType::Map(..) => sum_over(&cells.as_map().value(at)),
-        DataType::Struct(_) => cells.as_struct().columns().iter().map(|field| text_bytes(field, at)).sum(),
-        _ => text_at(cells, at).map_or(0, |text| text.len() as u64),
+        DataType::List(_) => {
+            let lists = cells.as_list::<i32>();
+            text_bytes(lists.values(), spanned(lists.offsets(), rows))
+        }
+        DataType::LargeList(_) => {
+            let lists = cells.as_list::<i64>();
+            text_bytes(lists.values(), spanned(lists.offsets(), rows))
+        }
+        DataType::Map(..) => text_bytes(cells.as_map().entries(), spanned(cells.as_map().offsets(), rows)),
+        DataType::Struct(_) => cells.as_struct().columns().iter().map(|field| text_bytes(field, rows.clone())).sum(),
+        DataType::Utf8 => spanned(cells.as_string::<i32>().offsets(), rows).len() as u64,
+        DataType::LargeUtf8 => spanned(cells.as_string::<i64>().offsets(), rows).len() as u64,
+        // The lowest 32 bits of a view are the length of its text.
+        DataType::Utf8View => cells.as_string_view().views()[rows].iter().map(|view| u64::from(*view as u32)).sum(),
+        _ => 0,
     }
 }

@@ -155,8 +155,6 @@ struct BatchRows<B> {
 
 impl<B: Iterator<Item = Result<RecordBatch, ArrowError>>> BatchRows<B> {
     fn next_row(&mut self) -> Result<Option<Row>, ArrowError> {
-        let max_bytes = self.options.max_row_bytes;
-
         loop {
             if let Some(items) = &mut self.items
                 && let Some(row) = items.next_row(self.row_number, &self.options)?
@@ -167,9 +165,9 @@ impl<B: Iterator<Item = Result<RecordBatch, ArrowError>>> BatchRows<B> {
             let Some(position) = self.next_position()? else { return Ok(None) };
             self.row_number += 1;
             if self.item_lists.is_empty() {
-                return Ok(Some(Row::new(self.row_number, row_at(&self.batch, position, max_bytes)?)));
+                return Ok(Some(Row::new(self.row_number, row_at(&self.batch, position, &self.options)?)));
             }
-            self.items = Some(RowItems::of(&self.batch, &self.item_lists, position, max_bytes)?);
+            self.items = Some(RowItems::of(&self.batch, &self.item_lists, position, &self.options)?);
         }
     }
 
@@ -202,7 +200,12 @@ struct ItemList {
 }
 
 impl RowItems {
-    fn of(batch: &[ArrowColumn], list_names: &[String], position: usize, max_bytes: u64) -> Result<Self, ArrowError> {
+    fn of(
+        batch: &[ArrowColumn],
+        list_names: &[String],
+        position: usize,
+        options: &Options,
+    ) -> Result<Self, ArrowError> {
         let mut lists = Vec::new();
         let mut others = Vec::new();
 
@@ -213,13 +216,13 @@ impl RowItems {
                 lists.push(ItemList::of(column, position));
             }
         }
-        Ok(Self { other_columns: row_at(&others, position, max_bytes)?, lists, returned_items: 0 })
+        Ok(Self { other_columns: row_at(&others, position, options)?, lists, returned_items: 0 })
     }
 
     fn next_row(&mut self, number: u64, options: &Options) -> Result<Option<Row>, ArrowError> {
         for list in &mut self.lists {
             let Some(position) = list.unread_objects.next() else { continue };
-            let item = row_at(&list.fields, position, options.max_row_bytes)?;
+            let item = row_at(&list.fields, position, options)?;
 
             let columns = item.and_then(|item| match &self.other_columns {
                 Ok(others) => Ok(items::joined(others, list.column.name(), item, options)),

@@ -37,6 +37,9 @@ pub struct Options {
     pub plan: Option<ReadPlan>,
     /// The columns that hold lists. CSV has these as text, which is then parsed.
     pub list_columns: &'static [&'static str],
+    /// Parquet and Arrow give the cells of this column as the text of JSON, as CSV does. That is quicker for a caller that
+    /// parses them into its own types.
+    pub unparsed_column: Option<&'static str>,
     /// A larger row is reported as [`RowError::TooLarge`].
     pub max_row_bytes: u64,
     /// Whether a lone surrogate in JSON is replaced by U+FFFD. Otherwise a row that contains one is invalid.
@@ -55,6 +58,7 @@ impl Options {
             rows: None,
             plan: None,
             list_columns: &[],
+            unparsed_column: None,
             max_row_bytes: 256 << 20,
             repairs_text: true,
         }

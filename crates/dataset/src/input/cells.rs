@@ -2,7 +2,7 @@
 //!
 //! A user may have added columns to a dataset, or removed some. Added columns become fields of the sample's `meta`.
 
-use records::Sample;
+use records::{Example, Sample};
 use serde_json::{Value, json};
 use tables::Columns;
 
@@ -22,6 +22,9 @@ use crate::{
 /// Columns that only say where a row was. pandas and the library `datasets` save their index under the last four names.
 const POSITION_COLUMNS: [&str; 5] = [SPLIT, "", "index", "Unnamed: 0", "__index_level_0__"];
 
+/// This column has most of the values of a sample, so it is converted without a [`Value`] for each.
+pub(super) const EXAMPLES: &str = "examples";
+
 /// Returns the sample in a row of JSON.
 ///
 /// # Errors
@@ -39,6 +42,18 @@ pub fn as_row(sample: &Sample) -> Columns {
     row
 }
 
+/// Like [`as_row`], but quicker if the column of the examples is not needed. The sample stays as it is.
+pub fn as_row_for(sample: &mut Sample, is_needed: impl Fn(&str) -> bool) -> Columns {
+    if is_needed(EXAMPLES) {
+        return as_row(sample);
+    }
+
+    let examples = std::mem::take(&mut sample.examples);
+    let row = as_row(sample);
+    sample.examples = examples;
+    row
+}
+
 /// Takes some of the cells of a row from one of our own tables, and gives them the values that they would have in the
 /// whole sample. For example, a prompt that is stored as a message becomes a text.
 pub fn plain_cells(mut row: Columns) -> Columns {
@@ -53,7 +68,8 @@ pub fn plain_cells(mut row: Columns) -> Columns {
 }
 
 /// Returns the sample in a row. The error says what is wrong with the row.
-pub(super) fn sample(cells: Columns) -> Result<Sample, String> {
+pub(super) fn sample(mut cells: Columns) -> Result<Sample, String> {
+    let examples = take_examples(&mut cells);
     let split_label = custom_split_label(&cells).map(Value::from);
     let is_for_validation = is_held_out(&cells);
     let SortedCells { mut fields, added } = SortedCells::of(cells)?;
@@ -62,6 +78,9 @@ pub(super) fn sample(cells: Columns) -> Result<Sample, String> {
     restore_empty_cells(&mut fields);
     let fields = compat::with_null_origins(fields.into());
     let mut sample: Sample = serde_path_to_error::deserialize(fields).map_err(|error| error.to_string())?;
+    if let Some(examples) = examples {
+        sample.examples = examples;
+    }
     check_shown_indices(&sample)?;
 
     for (name, cell) in &added {
@@ -79,6 +98,14 @@ pub(super) fn sample(cells: Columns) -> Result<Sample, String> {
     Ok(sample)
 }
 
+/// If the examples are the text of JSON in today's form, returns them, and leaves an empty list in their cell.
+fn take_examples(cells: &mut Columns) -> Option<Vec<Example>> {
+    let cell = cells.get_mut(EXAMPLES)?;
+    let examples = serde_json::from_str(cell.as_str()?).ok()?;
+    *cell = json!([]);
+    Some(examples)
+}
+
 /// The cells of a row that are not empty, in two groups.
 struct SortedCells {
     /// The cells that are fields of a sample, each in the type of its column.
@@ -91,7 +118,7 @@ impl SortedCells {
     /// Fails if a cell does not fit the type of its column.
     fn of(cells: Columns) -> Result<Self, String> {
         let namesakes: Vec<String> = cells.keys().filter(|name| is_namesake(name, &cells)).cloned().collect();
-        let mut fields = Columns::new();
+        let mut fields = Columns::with_capacity(cells.len());
         let mut added = Columns::new();
 
         for (name, cell) in cells {

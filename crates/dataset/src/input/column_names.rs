@@ -13,7 +13,9 @@ pub(super) static SAMPLE_COLUMNS: LazyLock<Vec<Column>> =
 
 /// Returns the column of samples that has exactly this name.
 pub(super) fn sample_column(name: &str) -> Option<&'static Column> {
-    SAMPLE_COLUMNS.iter().find(|column| column.name == name)
+    static BY_NAME: LazyLock<foldhash::HashMap<&str, &Column>> =
+        LazyLock::new(|| SAMPLE_COLUMNS.iter().map(|column| (column.name, column)).collect());
+    BY_NAME.get(name).copied()
 }
 
 /// If `name` is another spelling of a known column, such as `Function Name`, returns our spelling. Other names stay.
@@ -42,9 +44,8 @@ pub(super) fn with_standard_names(mut row: Columns) -> Columns {
 
 /// Returns our spelling of a known column, or `None` if `name` is unknown or already has that spelling.
 fn respelled(name: &str) -> Option<&'static str> {
-    let known_names = || SAMPLE_COLUMNS.iter().map(|column| column.name);
-    if known_names().any(|known| known == name) {
+    if sample_column(name).is_some() {
         return None;
     }
-    known_names().find(|known| is_same(name, known))
+    SAMPLE_COLUMNS.iter().map(|column| column.name).find(|known| is_same(name, known))
 }

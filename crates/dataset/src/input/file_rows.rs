@@ -8,7 +8,7 @@ use runtime::{
     output_folder::{SampleFile, is_written_by_us},
 };
 use serde_json::Value;
-use tables::{Columns, Table};
+use tables::{Columns, Options, Table};
 
 use super::{
     cell_values::nested,
@@ -42,7 +42,7 @@ pub fn samples(file: &SampleFile) -> impl Iterator<Item = Result<Sample, Failure
 
 /// If the file is CSV, reads it once to infer the types of the columns that a user has added.
 fn types_if_csv(file: &Path) -> Option<AddedColumnTypes> {
-    let is_csv = open_table(file, None).is_ok_and(|table| table.header.is_some() && !table.is_typed);
+    let is_csv = open_table(file, options_for(None)).is_ok_and(|table| table.header.is_some() && !table.is_typed);
     if !is_csv {
         return None;
     }
@@ -54,7 +54,9 @@ fn types_if_csv(file: &Path) -> Option<AddedColumnTypes> {
 /// Like [`rows_of`], but a rejection of `solve` is replaced by the sample in it. That applies only to samples that
 /// `--pass-rate` has rejected. The others could not be scored, and are left out.
 pub(super) fn sample_rows(file: &SampleFile) -> impl Iterator<Item = NumberedRow> + Send + use<> {
-    rows_of(file, None).filter_map(|row| match row {
+    let options = Options { unparsed_column: Some(cells::EXAMPLES), ..options_for(None) };
+
+    in_split_of(file, read_rows(&file.path, options)).filter_map(|row| match row {
         Ok((number, cells)) => sample_cells(cells).map(|cells| Ok((number, cells))),
         Err(failure) => Some(Err(failure)),
     })
@@ -86,10 +88,17 @@ pub(super) fn rejected_sample(row: &Columns) -> Option<Columns> {
 
 /// Like [`rows`], but returns only the rows that belong to the split of `file`.
 pub fn rows_of(file: &SampleFile, only: Option<&[&str]>) -> impl Iterator<Item = NumberedRow> + Send + use<> {
-    let SampleFile { is_for_validation, has_both_splits, .. } = *file;
     let only_with_split = only.map(|names| [names, &[SPLIT]].concat());
+    in_split_of(file, rows(&file.path, only_with_split.as_deref()))
+}
 
-    rows(&file.path, only_with_split.as_deref()).filter(move |row| match row {
+fn in_split_of<I: Iterator<Item = NumberedRow>>(
+    file: &SampleFile,
+    rows: I,
+) -> impl Iterator<Item = NumberedRow> + use<I> {
+    let SampleFile { is_for_validation, has_both_splits, .. } = *file;
+
+    rows.filter(move |row| match row {
         Ok((_number, cells)) if has_both_splits => is_held_out(cells) == is_for_validation,
         _ => true,
     })
@@ -97,8 +106,12 @@ pub fn rows_of(file: &SampleFile, only: Option<&[&str]>) -> impl Iterator<Item =
 
 /// Returns the rows of a table with their numbers. If `only` names columns, the others may be missing.
 pub fn rows(file: &Path, only: Option<&[&str]>) -> impl Iterator<Item = NumberedRow> + Send + use<> {
+    read_rows(file, options_for(only))
+}
+
+fn read_rows(file: &Path, options: Options) -> impl Iterator<Item = NumberedRow> + Send + use<> {
     let name = file.display().to_string();
-    let table: Box<dyn Iterator<Item = _> + Send> = match open_table(file, only) {
+    let table: Box<dyn Iterator<Item = _> + Send> = match open_table(file, options) {
         Ok(table) => Box::new(table),
         Err(error) => Box::new(std::iter::once(Err(error))),
     };
@@ -121,7 +134,7 @@ fn read_failure(file_name: &str, error: &io::Error) -> Failure {
 /// Returns the column names in the header of a file. The result is empty if the format has no header, or if the file
 /// cannot be read.
 pub(super) fn header(file: &Path) -> Vec<String> {
-    let Ok(table) = open_table(file, None) else { return Vec::new() };
+    let Ok(table) = open_table(file, options_for(None)) else { return Vec::new() };
     table.header.unwrap_or_default().into_iter().map(standard_name).collect()
 }
 
@@ -131,7 +144,8 @@ pub(super) fn header(file: &Path) -> Vec<String> {
 /// The file cannot be read.
 pub fn episode_log(file: &Path) -> Result<impl Iterator<Item = (u64, Columns)> + Send + use<>, Failure> {
     let name = file.display().to_string();
-    let table = open_table(file, None).map_err(|error| Failure::Unavailable(format!("{name}: {error}")))?;
+    let table =
+        open_table(file, options_for(None)).map_err(|error| Failure::Unavailable(format!("{name}: {error}")))?;
 
     Ok(table.filter_map(move |row| match row {
         Ok(tables::Row { number, columns: Ok(cells), .. }) => Some((number, cells)),
@@ -146,15 +160,17 @@ pub fn episode_log(file: &Path) -> Result<impl Iterator<Item = (u64, Columns)> +
     }))
 }
 
-/// Opens a table for reading the columns in `only`, or all columns.
-fn open_table(file: &Path, only: Option<&[&str]>) -> io::Result<Table> {
-    let options = tables::Options::new(only.unwrap_or(&["id", "prompt", "completion", SPLIT]));
+/// Returns the options for reading the columns in `only`, or all columns.
+fn options_for(only: Option<&[&str]>) -> Options {
+    Options { reads_all: only.is_none(), ..Options::new(only.unwrap_or(&["id", "prompt", "completion", SPLIT])) }
+}
 
+fn open_table(file: &Path, options: Options) -> io::Result<Table> {
     // Other programs may store a column in the name of a folder, such as `split=test/`. We never do, so such names are
     // ignored above our own shard files. Those lie two levels below their output folder, as in
     // `OUT/data/part-00000.parquet`.
     let is_our_part = file.ancestors().nth(2).is_some_and(is_written_by_us);
     let constants = if is_our_part { Columns::new() } else { tables::partitions(file) };
 
-    tables::open_path(file, &tables::Options { reads_all: only.is_none(), constants, ..options })
+    tables::open_path(file, &Options { constants, ..options })
 }

@@ -18,7 +18,7 @@ mod splits;
 
 use std::path::{Path, PathBuf};
 
-pub use cells::{as_row, plain_cells, sample_of};
+pub use cells::{as_row, as_row_for, plain_cells, sample_of};
 pub use condition::{Condition, ConditionResult};
 pub use file_rows::{episode_log, rows, rows_of, samples};
 use records::Sample;

@@ -3,10 +3,12 @@
 
 use std::{borrow::Cow, sync::Arc};
 
-use anyhow::Context;
-use arrow_array::{ArrayRef, RecordBatch, StringArray, cast::AsArray as _};
+use anyhow::{Context, bail};
+use arrow_array::{ArrayRef, ListArray, RecordBatch, StringArray, StructArray, cast::AsArray as _};
+use arrow_buffer::OffsetBuffer;
 use arrow_json::{LineDelimitedWriter, ReaderBuilder};
-use records::{RawRejection, Rejection, Sample};
+use arrow_schema::DataType;
+use records::{Example, RawRejection, Rejection, Sample};
 use runtime::format::COLUMN_FORMAT;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value, json, value::RawValue};
@@ -47,8 +49,8 @@ pub trait Row: Serialize + DeserializeOwned {
     }
 
     /// Converts rows to a batch of columns. Fails if a value does not fit its column.
-    fn encode(rows: &[Self], layout: Layout) -> anyhow::Result<RecordBatch> {
-        encode(rows, layout)
+    fn encode(rows: Vec<Self>, layout: Layout) -> anyhow::Result<RecordBatch> {
+        encode(&rows, layout)
     }
 
     /// Converts a batch of columns to rows. Fails if a column is missing or has another type.
@@ -72,6 +74,15 @@ impl Row for Sample {
             columns.extend(DIFFICULTY);
         }
         columns
+    }
+
+    /// Most values of a sample are in its examples, so these are converted directly and not through JSON.
+    fn encode(mut rows: Vec<Self>, layout: Layout) -> anyhow::Result<RecordBatch> {
+        let examples = Vec::from_iter(rows.iter_mut().map(|sample| std::mem::take(&mut sample.examples)));
+        let (schema, mut columns, _) = encode(&rows, layout)?.into_parts();
+
+        columns[schema.index_of("examples")?] = examples_column(&examples)?;
+        Ok(RecordBatch::try_new(schema, columns)?)
     }
 
     fn in_reference_format(&self) -> Value {
@@ -108,7 +119,7 @@ impl Row for RawRejection {
         Rejection::columns(layout)
     }
 
-    fn encode(rows: &[Self], _: Layout) -> anyhow::Result<RecordBatch> {
+    fn encode(rows: Vec<Self>, _: Layout) -> anyhow::Result<RecordBatch> {
         let column = |cell_of: fn(&Self) -> &str| -> ArrayRef {
             Arc::new(StringArray::from_iter_values(rows.iter().map(cell_of)))
         };
@@ -161,7 +172,7 @@ pub(crate) fn add_line<R: Row>(row: &R, layout: Layout, lines: &mut Vec<u8>) -> 
     if layout.format == Format::Reference {
         serde_json::to_writer(&mut *lines, &row.in_reference_format())?;
     } else if differs_from_record {
-        serde_json::to_writer(&mut *lines, &fit_to_columns(row, &R::columns(layout))?)?;
+        serde_json::to_writer(&mut *lines, &fit_to_columns(row, &R::columns(layout), layout)?)?;
     } else {
         serde_json::to_writer(&mut *lines, row)?;
     }
@@ -181,11 +192,13 @@ pub(super) fn read_line<R: Row>(line: &str) -> serde_json::Result<R> {
 }
 
 /// Returns a record as JSON whose fields are those that `columns` describe.
-fn fit_to_columns<R: Row>(row: &R, columns: &[Column]) -> serde_json::Result<Value> {
+fn fit_to_columns<R: Row>(row: &R, columns: &[Column], layout: Layout) -> serde_json::Result<Value> {
     let mut value = serde_json::to_value(row)?;
 
     // A run that began in an older format version goes on without the columns that were added later.
-    if let Some(fields) = value.as_object_mut() {
+    if layout.first_format < COLUMN_FORMAT
+        && let Some(fields) = value.as_object_mut()
+    {
         let is_wanted = |name: &str| columns.iter().any(|column| column.name == name);
         let was_added_later = |name: &str| SAMPLES.iter().any(|column| column.since > 0 && column.name == name);
         fields.retain(|name, _| is_wanted(name) || !was_added_later(name));
@@ -212,7 +225,7 @@ fn fit_to_columns<R: Row>(row: &R, columns: &[Column]) -> serde_json::Result<Val
 
 fn encode<R: Row>(rows: &[R], layout: Layout) -> anyhow::Result<RecordBatch> {
     let columns = &R::columns(layout);
-    let mut values = rows.iter().map(|row| fit_to_columns(row, columns)).collect::<Result<Vec<Value>, _>>()?;
+    let mut values = rows.iter().map(|row| fit_to_columns(row, columns, layout)).collect::<Result<Vec<Value>, _>>()?;
 
     // Parquet stores JSON values as text. In an optional column, null stays null.
     for Column { name, column_type, .. } in json_columns::<R>() {
@@ -228,6 +241,26 @@ fn encode<R: Row>(rows: &[R], layout: Layout) -> anyhow::Result<RecordBatch> {
     let mut decoder = ReaderBuilder::new(schema(columns)).build_decoder()?;
     decoder.serialize(&values)?;
     decoder.flush()?.context("there are no rows")
+}
+
+/// Builds the column of the type [`ColumnType::Examples`] from the examples of each row.
+fn examples_column(rows: &[Vec<Example>]) -> anyhow::Result<ArrayRef> {
+    let DataType::List(element) = ColumnType::Examples.arrow_type() else { bail!("examples are a list") };
+    let DataType::Struct(fields) = element.data_type().clone() else { bail!("an example is a struct") };
+
+    let texts = |text_of: fn(&Example) -> Option<&str>| -> ArrayRef {
+        Arc::new(StringArray::from_iter(rows.iter().flatten().map(text_of)))
+    };
+    let arrays = [
+        texts(|example| Some(&example.input)),
+        texts(|example| example.output.as_deref()),
+        texts(|example| example.error.as_deref()),
+        texts(|example| example.origin.map(Into::into)),
+    ];
+
+    let examples = StructArray::try_new(fields, arrays.into(), None)?;
+    let offsets = OffsetBuffer::from_lengths(rows.iter().map(Vec::len));
+    Ok(Arc::new(ListArray::try_new(element, offsets, Arc::new(examples), None)?))
 }
 
 fn decode<R: Row>(batch: &RecordBatch) -> anyhow::Result<Vec<R>> {

@@ -58,9 +58,9 @@ impl RowWriter {
         })
     }
 
-    fn write<R: Row>(&mut self, rows: &[R], layout: Layout) -> anyhow::Result<()> {
+    fn write<R: Row>(&mut self, rows: Vec<R>, layout: Layout) -> anyhow::Result<()> {
         match self {
-            Self::Lines(file) => file.write_all(&json_lines(rows, layout)?)?,
+            Self::Lines(file) => file.write_all(&json_lines(&rows, layout)?)?,
             Self::Parquet(writer) => writer.write(&R::encode(rows, layout)?)?,
         }
         Ok(())
@@ -112,20 +112,20 @@ impl<R: Row> ShardFileWriter<R> {
         };
 
         let rows = std::mem::take(&mut self.batch);
-        writer.write(&rows, self.layout).with_context(|| writing(&self.path))
+        writer.write(rows, self.layout).with_context(|| writing(&self.path))
     }
 }
 
 /// Returns the number of bytes that these rows take in a shard file. Nothing is written to disk.
-pub fn size_of<R: Row>(rows: &[R], layout: Layout) -> anyhow::Result<usize> {
+pub fn size_of<R: Row>(rows: Vec<R>, layout: Layout) -> anyhow::Result<usize> {
     if layout.format != Format::Parquet {
-        return Ok(json_lines(rows, layout)?.len());
+        return Ok(json_lines(&rows, layout)?.len());
     }
 
     let mut bytes = Vec::new();
     let mut writer = parquet_writer::<R, _>(&mut bytes, layout)?;
-    for batch in rows.chunks(BATCH_ROWS) {
-        writer.write(&R::encode(batch, layout)?)?;
+    if !rows.is_empty() {
+        writer.write(&R::encode(rows, layout)?)?;
     }
     writer.close()?;
     Ok(bytes.len())

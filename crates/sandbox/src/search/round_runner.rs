@@ -191,6 +191,8 @@ impl<'a> RoundRunner<'a> {
                 return Ok(RoundResult { observations, steps });
             }
 
+            let MutantReport { candidate, mutant, .. } = report.mutants;
+            tracing::debug!(id = self.id, cause = ?report.exit.cause, candidate, mutant, "a process of a search has ended early");
             let Some(remedy) = self.remedy_for_early_end(&report) else { break };
             self.apply(remedy);
             self.processes_left -= 1;
