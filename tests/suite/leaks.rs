@@ -50,7 +50,7 @@ fn no_file_of_the_output_names_the_home_folder() {
     // These commands find the files by the stored settings.
     at_home(&run);
     at_home("assemble out --out again");
-    at_home("select ~/out --out selected");
+    at_home("select ~/out --format jsonl --out selected");
     for out in ["out", "again", "selected"] {
         for file in ["run.json", "report.html", "README.md", "data/part-00000.jsonl"] {
             let text = fs::read_to_string(home.join(out).join(file)).expect("a file");
@@ -109,7 +109,7 @@ fn the_path_of_a_table_is_not_that_of_the_code() {
     write(&folder.join("rows.jsonl"), json_lines(&rows));
 
     let paths = Vec::from_iter(collected(folder, "collect rows.jsonl").iter().map(|it| it["meta"]["path"].clone()));
-    assert_eq!(paths, [Value::Null, Value::Null, "src/twice.py".into()]);
+    assert_eq!(paths, ["", "", "src/twice.py"]);
 }
 
 #[test]

@@ -101,6 +101,12 @@ def f(a, /, b=1.5, *rest, c: int = 0x10, **more):
             [token_hash(module, function, None), similarity.structure, similarity.shape, canonical.duplicate_key()]
         });
         let numbers = hashes.expect("it is Python").map(|hash| u128::from_be_bytes(hash.0));
-        assert_eq!(numbers, [0, 0, 0, 0], "{numbers:#x?}");
+        let stored = [
+            0x0456a8472d92210a148d2853b13829c1,
+            0x8ad61f12ca069d0d8524052262adf2f9,
+            0x79bd82f9fb75c76fe52734e69424ba73,
+            0xd1f2a1ad02815ac33a89af23c1723147,
+        ];
+        assert_eq!(numbers, stored);
     }
 }

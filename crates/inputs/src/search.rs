@@ -17,7 +17,7 @@ use basics::random::Random;
 use records::{Function, Origin};
 
 pub use self::{
-    limits::{BUDGET, MAX_PROCESSES, MAX_PROGRAM_BYTES, VARIETY, trial_limit},
+    limits::{BUDGET, MAX_PROCESSES, MAX_PROGRAM_BYTES, TRIAL_LIMIT, VARIETY},
     round::{CallStatus, Candidate, Goal, Observation, Round},
 };
 use crate::{

@@ -88,7 +88,7 @@ impl SiteFinder<'_, '_> {
     }
 
     /// Whether the expression is a text or a list, or a variable that is assigned one.
-    fn holds_sequence(&self, expression: &Expr) -> bool {
+    pub(crate) fn holds_sequence(&self, expression: &Expr) -> bool {
         let mut assigned = self.nodes.statements.iter().copied().filter_map(assignment);
         is_sequence(expression)
             || assigned.any(|(name, value)| variable(expression) == Some(name) && is_sequence(value))
@@ -316,6 +316,7 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
                 self.visit_expr(&assert.test);
             }
             Stmt::AugAssign(assign) => {
+                self.weigh_operation(&assign.target, assign.op, &assign.value);
                 self.change_augmented_assignment(statement, assign);
                 visitor::walk_stmt(self, statement);
             }
@@ -339,7 +340,10 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
     fn visit_expr(&mut self, expression: &'a Expr) {
         match expression {
             Expr::Compare(compare) => self.change_comparison(expression, compare),
-            Expr::BinOp(operation) => self.change_operation(expression, operation),
+            Expr::BinOp(operation) => {
+                self.weigh_operation(&operation.left, operation.op, &operation.right);
+                self.change_operation(expression, operation);
+            }
             Expr::Subscript(item) if item.ctx.is_load() => self.change_subscript(expression, item),
             Expr::Name(name) if name.ctx.is_store() => {
                 if let Some(assigned) = &mut self.assigned {
@@ -367,6 +371,7 @@ impl<'a> Visitor<'a> for SiteFinder<'_, '_> {
                 if self.function_names.contains(&last_name(&call.func)) {
                     self.count_steps(call.range(), "(_steps_.__next__() and ", ")");
                 }
+                self.weigh_call(expression, call);
                 self.change_call(expression, call);
             }
             _ => {}

@@ -73,6 +73,8 @@ pub enum WrapLevel {
     /// The wrap puts a statement on a new line.
     Line,
     Statement,
+    /// The wrap weighs an operand. See `weights.rs`.
+    Weight,
     Expression,
 }
 

@@ -8,7 +8,7 @@ use std::collections::HashSet;
 use inputs::{
     fresh::{changed_copies, example},
     generator::Types,
-    search::{MAX_PROCESSES, trial_limit},
+    search::{MAX_PROCESSES, TRIAL_LIMIT},
 };
 use python::{dict_of, examples_code, keyword_arguments, marshalled_examples, with_module};
 use records::{Call, Example, Function, MIN_COMPARED, Origin, Sample};
@@ -20,6 +20,9 @@ use crate::runner::ProgramRunner;
 
 /// The number of calls that are requested from a generator at once.
 const DRAWS: u64 = 300;
+
+/// The CPU time for a call whose steps were not counted. It is short, because somebody waits for a reward.
+const UNCOUNTED_LIMIT_MS: u64 = 100;
 
 /// Python code that builds one input. If that fails, as for the 30th of February, it gives an argument that the function
 /// refuses instead, so that the other inputs still run.
@@ -168,6 +171,10 @@ async fn results(
         };
     }
 
+    // pandas needs about a millisecond for the smallest operation.
+    let has_long_limit = budget.is_some() || python::imports_package(&sample.code, &["pandas"]);
+    let cpu_limit_ms = if has_long_limit { TRIAL_LIMIT.as_millis() as u64 } else { UNCOUNTED_LIMIT_MS };
+
     let mut remaining = &calls[..];
     let mut examples = Vec::new();
     // A call that hits a limit ends its process, so the calls after it run in a new one.
@@ -177,7 +184,6 @@ async fn results(
         }
 
         let inputs = inputs_code(remaining);
-        let cpu_limit_ms = trial_limit(&sample.code).as_millis() as u64;
         let run = runner.run_tests(&sample.function_name, &sample.code, &inputs, cpu_limit_ms).await?;
         if run.is_void {
             return Ok(None);

@@ -1,12 +1,11 @@
 //! The limits that a sandbox applies while it carries out the rounds of a search. A step is a call or a turn of a loop.
+//! An operation on a large value takes several.
 
 use std::time::Duration;
 
-/// Returns the CPU time for one call of a mutant. This limit only ends calls that take long without taking steps.
-pub fn trial_limit(program: &str) -> Duration {
-    // pandas needs about a millisecond for the smallest operation.
-    Duration::from_millis(if python::imports_package(program, &["pandas"]) { 1_000 } else { 100 })
-}
+/// The CPU time for one call whose steps are counted. The steps end nearly all calls a hundred times sooner. This limit is
+/// for those that take long without steps, as in a regular expression.
+pub const TRIAL_LIMIT: Duration = Duration::from_secs(1);
 
 /// A longer program is not measured. No sample contains one.
 pub const MAX_PROGRAM_BYTES: usize = 200_000;

@@ -7,7 +7,7 @@
 
 use std::time::Duration;
 
-use inputs::search::{Goal, MAX_PROCESSES, Observation, Round, trial_limit};
+use inputs::search::{Goal, MAX_PROCESSES, Observation, Round, TRIAL_LIMIT};
 use runtime::attempt::StageError;
 
 use crate::{
@@ -55,13 +55,12 @@ pub(super) struct RoundRunner<'a> {
 
 impl<'a> RoundRunner<'a> {
     pub fn new(pool: &'a Pool, id: &'a str, job: &'a Job<'a>, mutant_job: MutantJob) -> Self {
-        let call_limit = trial_limit(job.program).max(trial_limit(job.examples));
         Self {
             pool,
             id,
             job,
             mutant_job,
-            cpu_limit: call_limit.min(job.cpu_limit),
+            cpu_limit: TRIAL_LIMIT.min(job.cpu_limit),
             cpu_time: Duration::ZERO,
             dialog: None,
             has_sent_program: false,

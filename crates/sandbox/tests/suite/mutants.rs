@@ -187,6 +187,25 @@ fn a_function_that_takes_too_many_steps_is_not_measured() {
     assert_eq!(executed.mutants, Some(Vec::new()));
 }
 
+/// The second input needs far less than the time limit, so only its steps can leave it out.
+#[test]
+fn an_operation_on_a_large_value_takes_steps() {
+    for body in [
+        "return 3 ** x % 7",
+        "return pow(3, x) % 7",
+        "return (1 << x) % 7",
+        "return len([0] * x) % 7",
+        "return sum(range(x)) % 7",
+        "import math; return math.comb(x, 2) % 7",
+        "y = 3\n    for _ in range(x.bit_length()): y *= y\n    return y % 7",
+    ] {
+        let [executed, _] = run(&format!("def f(x):\n    {body}\n"), &["5", "200000"]);
+        let [small, large, ..] = &executed.executions[..] else { panic!("{body}: {executed:?}") };
+        assert!(!small.killed.is_empty() && large.killed.is_empty(), "{body}: {executed:?}");
+        assert!(matches!(large.outcome, Outcome::Return(_)), "{body}");
+    }
+}
+
 #[test]
 fn an_example_that_raises_an_exception_kills_mutants() {
     let code = "def f(x):\n    if x < 0:\n        raise ValueError(x)\n    return x\n";
