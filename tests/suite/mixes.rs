@@ -107,6 +107,7 @@ fn a_mix_has_its_shares_in_samples_or_in_tokens() {
 
     let said = expect_exit(2, folder, &format!("select all.jsonl {shares} --max-samples 400 --out c"));
     assert!(said.contains("induction has 200") && said.contains("at most 333"), "{said}");
+    assert!(said.contains("more of the task induction"), "{said}");
     assert_eq!(select(&format!("{shares} --max-samples 333"), "c").len(), 333);
     assert!(expect_exit(2, folder, "select all.jsonl --shares induction=1 --out a").contains("other settings"));
     for wrong in ["--shares guess=1", "--shares induction=0", "--sets ../a=1", "--max-tokens-total 5"] {
@@ -181,6 +182,40 @@ fn sets_share_no_function_and_no_twin() {
     assert!(expect_exit(2, folder, "export a --for verl --out verl").contains("name one, such as a/rl"));
     assert!(expect_exit(2, folder, "select all.jsonl --sets one=1,two=1 --out a").contains("none of these sets"));
     assert!(expect_exit(2, folder, "select all.jsonl --sets sft=1,rl=1 --out a").contains("other settings"));
+}
+
+#[test]
+fn sets_keep_helpers_and_families_together_and_a_twin_of_a_held_out_function_goes() {
+    let folder = tempfile::tempdir().expect("a folder");
+    let folder = folder.path();
+    let row = |id: String, code: String, family: Option<String>| json!({ "id": id, "prompt": id, "completion": "?", "function_name": "f", "code": code, "family": family });
+    let group = |number: usize| {
+        let helper = format!("def scaled(x):\n    return x * {number} + 1\n");
+        let derived = |sign: &str| format!("def f(x):\n    return x {sign} {number}\n");
+        [
+            row(format!("helper-{number}-alone"), helper.clone(), None),
+            row(format!("helper-{number}-used"), format!("{helper}\ndef f(x):\n    return -scaled(x)\n"), None),
+            row(format!("family-{number}-first"), derived("-"), Some(number.to_string())),
+            row(format!("family-{number}-second"), derived("%"), Some(number.to_string())),
+        ]
+    };
+    write_lines(&folder.join("all.jsonl"), (2..40).flat_map(group));
+    expect_exit(0, folder, "select all.jsonl --sets a=1,b=1 --out sets");
+
+    for set in ["sets/a", "sets/b"] {
+        let sizes = sum_by(&samples(folder, set), |it| (it.id.rsplit_once('-').expect("a group").0.to_owned(), 1));
+        assert!(sizes.len() > 20 && sizes.values().all(|size| *size == 2), "{sizes:?}");
+    }
+
+    let twins = [("validation", "a"), ("train", "a"), ("train", "b")].into_iter().enumerate();
+    let twin = |(number, (split, behaviour)): (usize, (&str, &str))| {
+        let mut twin = row(number.to_string(), format!("def f(x):\n    return x + {number}\n"), None);
+        (twin["split"], twin["behaviour"]) = (split.into(), behaviour.into());
+        twin
+    };
+    write_lines(&folder.join("twins.jsonl"), twins.map(twin));
+    expect_exit(0, folder, "select twins.jsonl --out apart");
+    assert_eq!(values_of(&samples(folder, "apart"), |it| it.id.clone()), ["0", "2"].map(String::from).into());
 }
 
 #[test]

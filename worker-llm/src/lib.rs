@@ -27,7 +27,6 @@
 //! - `compat`: reads the grades of older formats
 //! - `easy_task`: the question that tests a server
 //! - [`estimate`]: estimates calls, tokens and cost without sending a request
-//! - `fitness`: stops a run whose model gives no usable inputs at all
 //! - [`metrics`]: Prometheus metrics of the writer and its client
 //! - [`published`]: reads rows of published data sets that already contain a model's answers
 //! - [`trial`]: tries a server with one small function

@@ -9,6 +9,7 @@
 //! - [`stages`]: keeps the complete records of a run in `OUT/stages/`
 //! - [`output`]: the files of a dataset: Parquet or JSON Lines, the dataset card and the report
 //! - `published_rows`: reads the intermediate files that the authors of the paper have published
+//! - `some_fields`: converts some fields of a record to JSON
 //! - `compat`: reads and upgrades what older releases have stored
 
 mod compat;
@@ -17,4 +18,5 @@ pub mod input;
 pub mod output;
 mod published_rows;
 pub mod shard;
+mod some_fields;
 pub mod stages;

@@ -153,13 +153,16 @@ impl Mix<'_> {
     fn sizes_of_tasks(&self, wanted: Option<u64>) -> Result<Vec<u64>, String> {
         let Self { tasks, shares, available, unit } = self;
         let allowed_sizes = available.iter().zip(shares).map(|(size, share)| (*size as f64 / share + 1e-6) as u64);
-        let largest = allowed_sizes.min().unwrap_or_default();
+        let (largest, scarcest_task) = allowed_sizes.zip(tasks).min().unwrap_or((0, &""));
 
         let total = wanted.unwrap_or(largest);
         if total == 0 || total > largest {
             let sizes = Vec::from_iter(tasks.iter().zip(available).map(|(task, size)| format!("{task} has {size}")));
             let sizes = sizes.join(", ");
-            return Err(format!("there are too few {unit}: {sizes}. So a mix with these shares has at most {largest}"));
+            return Err(format!(
+                "there are too few {unit}: {sizes}. So a mix with these shares has at most {largest}. A larger one needs \
+                 more of the task {scarcest_task}, or a lower share for it"
+            ));
         }
 
         // The sums are rounded, so that the sizes add up to the total.

@@ -43,7 +43,7 @@ impl Screening<'_> {
 
         // Counting tokens is slow, so it comes after the conditions unless one needs it.
         let early_length = screens.read("tokens").then(|| lengths.measure(&mut sample)).transpose()?;
-        if let Some(objection) = screens.objection(&mut sample, position)? {
+        if let Some(objection) = screens.objection(&sample, position)? {
             return Ok(Err(objection));
         }
         let length = early_length.map_or_else(|| lengths.measure(&mut sample), Ok)?;

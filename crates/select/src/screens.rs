@@ -7,7 +7,7 @@ use std::cell::LazyCell;
 
 use collect::Benchmarks;
 use dataset::{
-    input::{self, Columns, Condition, ConditionResult, Dataset},
+    input::{self, Condition, ConditionResult, Dataset},
     output::{Layout, documents::Document, rows::Row as _},
 };
 use records::Sample;
@@ -25,6 +25,7 @@ use crate::{
 /// All conditions, in the order in which they are checked.
 pub(crate) struct Screens {
     screens: Vec<Screen>,
+    columns_read: Vec<String>,
 }
 
 enum Screen {
@@ -75,8 +76,11 @@ impl Screens {
         let mut screens = Vec::from_iter(settings.sample.map(|share| Screen::Sample(share, seed)));
         screens.extend(settings.shares.iter().map(|shares| Screen::Tasks(shares.names().map(str::to_owned).collect())));
         screens.extend(settings.writes_documents().then_some(Screen::Documents));
+        let mut columns_read = Vec::new();
         for text in &settings.conditions {
-            screens.push(Screen::Where(Condition::new(text, &columns).map_err(|problem| invalid(text, &problem))?));
+            let condition = Condition::new(text, &columns).map_err(|problem| invalid(text, &problem))?;
+            columns_read.extend(condition.columns.iter().cloned());
+            screens.push(Screen::Where(condition));
         }
         // `readable` differs from `path` for an unfinished run, of which a snapshot is read.
         for (path, readable) in settings.exclude.iter().zip(settings.excluded_paths()) {
@@ -95,7 +99,7 @@ impl Screens {
             screens.push(Screen::Validation(splits));
         }
         screens.push(Screen::Unfit(inputs.iter().map(Checks::of).collect()));
-        Ok(Self { screens })
+        Ok(Self { screens, columns_read })
     }
 
     /// The steps of the summary, without counts.
@@ -107,7 +111,9 @@ impl Screens {
         let steps = self.screens.iter().flat_map(|screen| match screen {
             Screen::Sample(share, _) => always_shown(vec![format!("--sample {share}")]),
             Screen::Tasks(_) => always_shown(vec!["--shares: its task has no share".into()]),
-            Screen::Documents => always_shown(vec!["--format text: it is no induction with examples and code".into()]),
+            Screen::Documents => {
+                always_shown(vec!["--format text: only inductions with examples and code give documents".into()])
+            }
             Screen::Where(condition) => always_shown(vec![format!("--where {}", condition.text)]),
             Screen::Exclude(name, _) => {
                 always_shown(vec![format!("--exclude {name}"), format!("--exclude {name}: twins")])
@@ -126,20 +132,12 @@ impl Screens {
 
     /// Whether a condition of `--where` reads this column.
     pub fn read(&self, column: &str) -> bool {
-        self.conditions().any(|condition| condition.columns.contains(column))
-    }
-
-    fn conditions(&self) -> impl Iterator<Item = &Condition> {
-        self.screens
-            .iter()
-            .filter_map(|screen| if let Screen::Where(condition) = screen { Some(condition) } else { None })
+        self.columns_read.iter().any(|name| name == column)
     }
 
     /// The first condition that a sample of the input at this position fails.
-    pub fn objection(&self, sample: &mut Sample, input: usize) -> Result<Option<Objection>, Failure> {
-        let has_conditions = self.conditions().next().is_some();
-        let row = if has_conditions { input::as_row_for(sample, |name| self.read(name)) } else { Columns::new() };
-        let sample = &*sample;
+    pub fn objection(&self, sample: &Sample, input: usize) -> Result<Option<Objection>, Failure> {
+        let row = LazyCell::new(|| input::as_row_for(sample, |column| self.read(column)));
         let keys = LazyCell::new(|| SampleKeys::of(sample));
         let failed_if = |has_failed| if has_failed { ConditionResult::Failed } else { ConditionResult::Met };
 

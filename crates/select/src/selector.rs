@@ -25,7 +25,7 @@ use crate::{
 };
 
 /// A thread takes this many samples at once. To hand over each one would take as long as to screen it.
-const SAMPLES_PER_JOB: usize = 32;
+const SAMPLES_PER_JOB: usize = 16;
 
 /// A sample that has passed the conditions and limits.
 pub(crate) struct Candidate {

@@ -17,6 +17,7 @@ use crate::{
         columns::{Column, ColumnType},
         episodes,
     },
+    some_fields,
 };
 
 /// Columns that only say where a row was. pandas and the library `datasets` save their index under the last four names.
@@ -36,21 +37,14 @@ pub fn sample_of(row: Value) -> anyhow::Result<Sample> {
 
 /// Returns a sample as conditions and pages see it.
 pub fn as_row(sample: &Sample) -> Columns {
-    let Value::Object(mut row) = json!(sample) else { return Columns::new() };
-    row.extend(sample.missing.iter().map(|name| ((*name).to_owned(), Value::Null)));
-    row.extend(sample.published.clone());
-    row
+    as_row_for(sample, |_| true)
 }
 
-/// Like [`as_row`], but quicker if the column of the examples is not needed. The sample stays as it is.
-pub fn as_row_for(sample: &mut Sample, is_needed: impl Fn(&str) -> bool) -> Columns {
-    if is_needed(EXAMPLES) {
-        return as_row(sample);
-    }
-
-    let examples = std::mem::take(&mut sample.examples);
-    let row = as_row(sample);
-    sample.examples = examples;
+/// Like [`as_row`], but the columns that are not needed may be missing.
+pub fn as_row_for(sample: &Sample, is_needed: impl Fn(&str) -> bool) -> Columns {
+    let mut row = some_fields::of(sample, is_needed).expect("a sample has fields");
+    row.extend(sample.missing.iter().map(|name| ((*name).to_owned(), Value::Null)));
+    row.extend(sample.published.clone());
     row
 }
 
@@ -116,28 +110,23 @@ struct SortedCells {
 
 impl SortedCells {
     /// Fails if a cell does not fit the type of its column.
-    fn of(cells: Columns) -> Result<Self, String> {
-        let namesakes: Vec<String> = cells.keys().filter(|name| is_namesake(name, &cells)).cloned().collect();
-        let mut fields = Columns::with_capacity(cells.len());
+    fn of(mut fields: Columns) -> Result<Self, String> {
+        let namesakes: Vec<String> = fields.keys().filter(|name| is_namesake(name, &fields)).cloned().collect();
         let mut added = Columns::new();
 
-        for (name, cell) in cells {
-            if cell.is_null() || POSITION_COLUMNS.contains(&name.as_str()) {
+        for (name, cell) in &mut fields {
+            let value = cell.take();
+            if value.is_null() || POSITION_COLUMNS.contains(&name.as_str()) {
                 continue;
             }
 
-            match sample_column(&name) {
-                Some(column) if !namesakes.contains(&name) => {
-                    let value = typed(cell, column)?;
-                    if !value.is_null() {
-                        fields.insert(name, value);
-                    }
-                }
-                _ => {
-                    added.insert(name, cell);
-                }
+            match sample_column(name) {
+                Some(column) if !namesakes.contains(name) => *cell = typed(value, column)?,
+                _ => _ = added.insert(name.clone(), value),
             }
         }
+
+        fields.retain(|_, cell| !cell.is_null());
         Ok(Self { fields, added })
     }
 }

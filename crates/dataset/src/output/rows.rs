@@ -12,12 +12,13 @@ use records::{Example, RawRejection, Rejection, Sample};
 use runtime::format::COLUMN_FORMAT;
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Map, Value, json, value::RawValue};
+use tables::Columns;
 
 use super::{
     Format, Layout,
     columns::{CHAT_SAMPLES, Column, ColumnType, DIFFICULTY, LEGACY, REJECTIONS, SAMPLES, schema},
 };
-use crate::compat;
+use crate::{compat, some_fields};
 
 /// The folder of the samples.
 pub const TRAINING: &str = "data";
@@ -172,7 +173,11 @@ pub(crate) fn add_line<R: Row>(row: &R, layout: Layout, lines: &mut Vec<u8>) -> 
     if layout.format == Format::Reference {
         serde_json::to_writer(&mut *lines, &row.in_reference_format())?;
     } else if differs_from_record {
-        serde_json::to_writer(&mut *lines, &fit_to_columns(row, &R::columns(layout), layout)?)?;
+        // A run that began in an older format version goes on without the columns that were added later.
+        let columns = R::columns(layout);
+        let was_added_later = |name: &str| SAMPLES.iter().any(|column| column.since > 0 && column.name == name);
+        let is_wanted = |name: &str| columns.iter().any(|column| column.name == name) || !was_added_later(name);
+        serde_json::to_writer(&mut *lines, &with_messages(some_fields::of(row, is_wanted)?, &columns))?;
     } else {
         serde_json::to_writer(&mut *lines, row)?;
     }
@@ -191,18 +196,9 @@ pub(super) fn read_line<R: Row>(line: &str) -> serde_json::Result<R> {
     serde_json::from_value(compat::with_null_origins(serde_json::from_str(line)?))
 }
 
-/// Returns a record as JSON whose fields are those that `columns` describe.
-fn fit_to_columns<R: Row>(row: &R, columns: &[Column], layout: Layout) -> serde_json::Result<Value> {
-    let mut value = serde_json::to_value(row)?;
-
-    // A run that began in an older format version goes on without the columns that were added later.
-    if layout.first_format < COLUMN_FORMAT
-        && let Some(fields) = value.as_object_mut()
-    {
-        let is_wanted = |name: &str| columns.iter().any(|column| column.name == name);
-        let was_added_later = |name: &str| SAMPLES.iter().any(|column| column.since > 0 && column.name == name);
-        fields.retain(|name, _| is_wanted(name) || !was_added_later(name));
-    }
+/// Fills the columns that have messages from the texts of a record.
+fn with_messages(fields: Columns, columns: &[Column]) -> Value {
+    let mut value = Value::Object(fields);
 
     let has_legacy_columns = columns.iter().any(|column| column.column_type == ColumnType::Conversation);
     if has_legacy_columns {
@@ -220,27 +216,47 @@ fn fit_to_columns<R: Row>(row: &R, columns: &[Column], layout: Layout) -> serde_
             value[name] = json!([{ "role": role, "content": content }]);
         }
     }
-    Ok(value)
+    value
 }
 
 fn encode<R: Row>(rows: &[R], layout: Layout) -> anyhow::Result<RecordBatch> {
-    let columns = &R::columns(layout);
-    let mut values = rows.iter().map(|row| fit_to_columns(row, columns, layout)).collect::<Result<Vec<Value>, _>>()?;
-
-    // Parquet stores JSON values as text. In an optional column, null stays null.
-    for Column { name, column_type, .. } in json_columns::<R>() {
-        for row in &mut values {
-            let stays_null = column_type.is_optional() && row[name].is_null();
-            if !stays_null {
-                row[name] = Value::String(row[name].to_string());
-            }
-        }
+    /// Of two fields with one name, Arrow's decoder takes the later one.
+    #[derive(Serialize)]
+    struct StoredRow<'a, R> {
+        #[serde(flatten)]
+        record: &'a R,
+        #[serde(flatten)]
+        converted_cells: Value,
     }
+
+    let columns = &R::columns(layout);
+    let json_columns = Vec::from_iter(json_columns::<R>());
+    let sources = Vec::from_iter(columns.iter().flat_map(fields_to_convert));
 
     // Arrow's decoder of JSON builds the columns.
     let mut decoder = ReaderBuilder::new(schema(columns)).build_decoder()?;
-    decoder.serialize(&values)?;
+    for record in rows {
+        let mut cells = with_messages(some_fields::of(record, |name| sources.contains(&name))?, columns);
+
+        // Parquet stores JSON values as text. In an optional column, null stays null.
+        for Column { name, column_type, .. } in &json_columns {
+            let stays_null = column_type.is_optional() && cells[name].is_null();
+            if !stays_null {
+                cells[name] = Value::String(serde_json::to_string(&cells[name])?);
+            }
+        }
+        decoder.serialize(&[StoredRow { record, converted_cells: cells }])?;
+    }
     decoder.flush()?.context("there are no rows")
+}
+
+/// The fields of a record from which a column is made, unless it stores its field as it is.
+fn fields_to_convert(column: &Column) -> Vec<&'static str> {
+    match column.column_type {
+        ColumnType::Json | ColumnType::OptionalJson | ColumnType::Message(_) => vec![column.name],
+        ColumnType::Conversation => vec!["prompt", "completion"],
+        _ => Vec::new(),
+    }
 }
 
 /// Builds the column of the type [`ColumnType::Examples`] from the examples of each row.
