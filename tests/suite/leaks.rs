@@ -116,13 +116,13 @@ fn the_path_of_a_table_is_not_that_of_the_code() {
 fn licences_may_be_joined_by_commas() {
     let folder = tempfile::tempdir().expect("a folder");
     let folder = folder.path();
-    let licensed = [("ISC, MIT", INITIALS), ("ISC,Zlib", SPREAD), ("MIT, but only for teaching", TWICE)];
+    let licensed = [("ISC, MIT", INITIALS), ("MIT,GPL-3.0-only", SPREAD), ("MIT, but only for teaching", TWICE)];
     write(
         &folder.join("rows.jsonl"),
         json_lines(&licensed.map(|(name, code)| json!({ "license": name, "text": code }))),
     );
 
-    expect_exit(0, folder, &format!("run rows.jsonl {RUN} --licenses mit --format jsonl --out out"));
+    expect_exit(0, folder, &format!("run rows.jsonl {RUN} --licenses mit,isc --format jsonl --out out"));
     let kept = lines(&folder.join("out/data/part-00000.jsonl"));
     assert_eq!(Vec::from_iter(kept.iter().map(|sample| &sample["meta"]["license"])), ["ISC, MIT"]);
 }

@@ -194,7 +194,11 @@ fn sets_keep_helpers_and_families_together_and_a_twin_of_a_held_out_function_goe
         let derived = |sign: &str| format!("def f(x):\n    return x {sign} {number}\n");
         [
             row(format!("helper-{number}-alone"), helper.clone(), None),
-            row(format!("helper-{number}-used"), format!("{helper}\ndef f(x):\n    return -scaled(x)\n"), None),
+            row(
+                format!("helper-{number}-used"),
+                format!("{helper}\ndef f(x):\n    return {number} - scaled(x)\n"),
+                None,
+            ),
             row(format!("family-{number}-first"), derived("-"), Some(number.to_string())),
             row(format!("family-{number}-second"), derived("%"), Some(number.to_string())),
         ]

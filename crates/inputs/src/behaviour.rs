@@ -171,7 +171,15 @@ impl Probe {
         }
 
         let steps_left = 2 * MAX_STEPS * INPUTS as u64;
-        let round = Round { goal: Goal::Measure, candidates, max_steps: MAX_STEPS, steps_left, ..Round::default() };
+        // Fingerprints are stored, so what counts as a step here must never change.
+        let round = Round {
+            goal: Goal::Measure,
+            candidates,
+            max_steps: MAX_STEPS,
+            steps_left,
+            ignores_weights: true,
+            ..Round::default()
+        };
         Self { types, indices, round }
     }
 

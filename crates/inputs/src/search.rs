@@ -183,6 +183,7 @@ impl<'a> Search<'a> {
             seen: self.seen_results_and_paths(),
             max_steps,
             steps_left,
+            ignores_weights: false,
         })
     }
 

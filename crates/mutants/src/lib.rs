@@ -35,8 +35,8 @@ pub struct Mutants {
     /// - `_steps_`: an iterator over positive numbers. Each iteration of a loop consumes one, and so does each call of
     ///   one of the program's functions. A mutant that does not end by itself ends when the iterator is exhausted.
     /// - `_compress_`: `itertools.compress`
-    /// - `_weigh_count_(value, steps)` and `_weigh_size_(value, steps)`: return the value, after taking steps for a large
-    ///   number, or for a value with many bits or items.
+    /// - `_weigh_bits_`, `_weigh_items_` and `_weigh_size_`: take a value and `_steps_`, and return the value. Before that,
+    ///   they consume steps for a large exponent, a large number of repetitions, or a large operand.
     pub program: String,
     /// What each mutant changes.
     pub changes: Vec<Mutant>,

@@ -10,7 +10,7 @@ use crate::sites::{SiteFinder, Wrap, WrapLevel};
 /// The work of these functions grows with their first argument.
 const COUNTING_FUNCTIONS: [&str; 3] = ["factorial", "comb", "perm"];
 /// These functions go through a `range` in one step.
-const CONSUMERS: [&str; 10] = ["sum", "list", "tuple", "set", "sorted", "min", "max", "map", "filter", "reduce"];
+const CONSUMERS: [&str; 8] = ["sum", "list", "tuple", "set", "sorted", "min", "max", "reduce"];
 
 impl SiteFinder<'_, '_> {
     /// Weighs the operands of a binary operation, or of an assignment such as `a *= b`. Only the right one of an
@@ -23,15 +23,17 @@ impl SiteFinder<'_, '_> {
 
         match operator {
             Operator::Pow | Operator::LShift => {
-                self.weigh_count(right);
+                self.weigh(right, "bits");
                 if !is_target {
-                    self.weigh_size(left);
+                    self.weigh(left, "size");
                 }
             }
-            Operator::Mult if self.holds_sequence(left) => self.weigh_count(right),
-            Operator::Mult if self.holds_sequence(right) && !is_target => self.weigh_count(left),
+            Operator::Mult if self.holds_sequence(left) => self.weigh(right, "items"),
+            Operator::Mult if self.holds_sequence(right) && !is_target => self.weigh(left, "items"),
             // In a loop, this doubles the size in each turn.
-            Operator::Mult | Operator::Add if source[left.range()] == source[right.range()] => self.weigh_size(right),
+            Operator::Mult | Operator::Add if source[left.range()] == source[right.range()] => {
+                self.weigh(right, "size")
+            }
             _ => {}
         }
     }
@@ -41,32 +43,26 @@ impl SiteFinder<'_, '_> {
         match &call.arguments.args[..] {
             [base, exponent] if name == "pow" => self.weigh_operation(base, Operator::Pow, exponent),
             [count, ..] if COUNTING_FUNCTIONS.contains(&name) && !self.function_names.contains(&name) => {
-                self.weigh_count(count);
+                self.weigh(count, "bits");
             }
             arguments if CONSUMERS.contains(&name) => {
                 let ranges =
                     arguments.iter().filter(|argument| argument.is_call_expr() && last_name(argument) == "range");
-                ranges.for_each(|range| self.weigh_size(range));
+                ranges.for_each(|range| self.weigh(range, "size"));
             }
             _ => {}
         }
     }
 
-    fn weigh_count(&mut self, operand: &Expr) {
-        self.weigh(operand, "_weigh_count_((");
-    }
-
-    fn weigh_size(&mut self, operand: &Expr) {
-        self.weigh(operand, "_weigh_size_((");
-    }
-
+    /// Wraps an operand in the function for this `unit`; see [`crate::Mutants::program`].
+    ///
     /// Tables and operands without a variable are left out, because their work is the same for all inputs.
-    fn weigh(&mut self, operand: &Expr, start_of_call: &str) {
+    fn weigh(&mut self, operand: &Expr, unit: &str) {
         let is_in_function = self.assigned.is_some();
         let has_variable = Nodes::of_expression(operand).expressions.iter().any(|part| part.is_name_expr());
         if is_in_function && has_variable && !operand.is_starred_expr() {
-            let before = start_of_call.to_owned();
-            self.wraps.push(Wrap { range: operand.range(), level: WrapLevel::Weight, before, after: "), _steps_)" });
+            let before = format!("(_weigh_{unit}_((");
+            self.wraps.push(Wrap { range: operand.range(), level: WrapLevel::Weight, before, after: "), _steps_))" });
         }
     }
 }

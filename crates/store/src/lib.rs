@@ -21,3 +21,4 @@ pub mod run_status;
 pub mod sharding;
 pub mod sink;
 pub mod snapshot;
+mod temp_folder;

@@ -91,7 +91,7 @@ class Mutants:
         self.variant = variant
         steps = iter(range(1, MAX_MUTANT_STEPS))
         self.names: dict[str, Any] = {"_mutant_": -1, "_compress_": compress, "_steps_": steps}
-        self.names |= dict.fromkeys(["_weigh_count_", "_weigh_size_"], lambda value, _: value)
+        self.names |= dict.fromkeys(["_weigh_bits_", "_weigh_items_", "_weigh_size_"], lambda value, _: value)
         exec(compile(program, "<mutants>", "exec"), self.names)
         self.function = self.names[variant.members.name]
 

@@ -59,8 +59,8 @@ def wording_of(data: Path) -> Path | None:
                 copy.write(identity["wording_text"].encode())
             atexit.register(Path(copy.name).unlink, missing_ok=True)
             return Path(copy.name)
-        file = Path(identity["wording_file"])
-    except (OSError, ValueError, KeyError, TypeError):
+        file = Path(identity["wording_file"].replace("$HOME", str(Path.home()), 1))
+    except (OSError, ValueError, KeyError, TypeError, AttributeError):
         return None
     return file if file.is_file() else None
 

@@ -68,7 +68,7 @@ def rewrite(program, seed):
 
 def outcome(code, x, mutant=None):
     names = {"_mutant_": mutant, "_steps_": iter(range(1, 1000)), "_compress_": itertools.compress}
-    names |= dict.fromkeys(["_weigh_count_", "_weigh_size_"], lambda value, _: value)
+    names |= dict.fromkeys(["_weigh_bits_", "_weigh_items_", "_weigh_size_"], lambda value, _: value)
     try:
         exec(code, names)
         return repr(names["f"](x))

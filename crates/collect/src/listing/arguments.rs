@@ -11,8 +11,9 @@ pub(crate) fn public(arguments: &[PathBuf]) -> Vec<PathBuf> {
     let longest = arguments.iter().map(|argument| argument.iter().count()).max().unwrap_or(0);
     let shortened_to = |depth| Vec::from_iter(arguments.iter().map(|argument| shortened(argument, depth)));
 
+    // If no depth helps, as for an argument that is given twice, the collector makes the ids unique.
     let mut candidates = (0..longest).map(shortened_to);
-    candidates.find(|names| are_distinct(names, arguments)).unwrap_or_else(|| arguments.to_owned())
+    candidates.find(|names| are_distinct(names, arguments)).unwrap_or_else(|| shortened_to(1))
 }
 
 /// Cuts off the start of an absolute path, so that `depth` names stay before its first wildcard.
@@ -26,6 +27,7 @@ fn shortened(argument: &Path, depth: usize) -> PathBuf {
 fn are_distinct(names: &[PathBuf], arguments: &[PathBuf]) -> bool {
     let mut places =
         Vec::from_iter(names.iter().zip(arguments).map(|(name, path)| [name, path].map(|it| fixed_start(it))));
+    places.retain(|[_, path]| !path.as_os_str().is_empty()); // such as `*.py`, which every name would lie within
     places.sort_unstable();
 
     // After sorting, a name comes right before those that lie within it.
@@ -99,6 +101,7 @@ mod tests {
             ("/home/me/*/src", "*/src"),
             ("/home/me/a/*.py /home/me/b/*.py", "a/*.py b/*.py"),
             ("file:///home/me/corpus/", "corpus"),
+            ("/home/me/a /home/me/b *.py", "a b *.py"),
             ("/", "/"),
         ] {
             assert_eq!(public(&paths(arguments)), paths(expected), "{arguments}");

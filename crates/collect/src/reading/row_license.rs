@@ -10,10 +10,7 @@ use super::{
 };
 use crate::{
     CollectSettings,
-    origin::{
-        names::{Declaration, is_satisfied},
-        rows,
-    },
+    origin::{names::is_satisfied, rows},
 };
 
 /// Returns the licence of a row: a name, or a list of names.
@@ -76,22 +73,18 @@ fn is_accepted(name: &str, settings: &CollectSettings) -> bool {
     let is_listed = settings.licenses.iter().any(|accepted| accepted.trim().eq_ignore_ascii_case(name.trim()));
 
     // The name may also be an expression such as `MIT OR Apache-2.0`.
-    is_listed || is_satisfied(name, &settings.licenses)
+    // The Common Pile joins the licences of a file with commas. It does not say whether one may choose, so all count.
+    let are_all_accepted = || name.contains(',') && name.split(',').all(|part| is_accepted(part.trim(), settings));
+    is_listed || is_satisfied(name, &settings.licenses) || are_all_accepted()
 }
 
 /// Lists the names in a licence that are not blank.
 fn names_in(license: Option<&Value>) -> Vec<&str> {
     let mut names: Vec<&str> = match license {
         Some(Value::Array(names)) => names.iter().filter_map(Value::as_str).collect(),
-        Some(Value::String(text)) => names_between_commas(text),
+        Some(Value::String(name)) => vec![name],
         _ => Vec::new(),
     };
     names.retain(|name| !name.trim().is_empty());
     names
-}
-
-/// Splits a list such as `MIT,Apache-2.0`. A single name may have a comma too, as `Apache License, Version 2.0` does.
-fn names_between_commas(text: &str) -> Vec<&str> {
-    let is_list = text.contains(',') && text.split(',').all(|name| Declaration::of_name(name).exact().is_some());
-    if is_list { text.split(',').map(str::trim).collect() } else { vec![text] }
 }

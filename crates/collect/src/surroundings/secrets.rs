@@ -9,6 +9,7 @@
 
 mod addresses;
 mod known;
+mod lists;
 mod masking;
 mod named;
 mod passed;

@@ -35,6 +35,8 @@ pub struct Round {
     pub max_steps: u64,
     /// What is left of the function's budget.
     pub steps_left: u64,
+    /// Whether an operation on a large value takes no steps.
+    pub ignores_weights: bool,
 }
 
 /// An input to try.

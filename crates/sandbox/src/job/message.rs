@@ -146,7 +146,8 @@ impl MutantJob {
     /// The limits of the round. The limits from `VARIETY` are sent as 0 unless the round sets `wants_variety`.
     fn budget(&self) -> Fields {
         let variety = VARIETY.map(|(name, limit)| (name, if self.round.wants_variety { limit } else { 0 }));
-        BUDGET.into_iter().chain(variety).map(|(name, limit)| (name, Literal::Int(limit))).collect()
+        let weights = ("ignores_weights", self.round.ignores_weights.into());
+        BUDGET.into_iter().chain(variety).chain([weights]).map(|(name, limit)| (name, Literal::Int(limit))).collect()
     }
 }
 

@@ -194,8 +194,8 @@ fn an_operation_on_a_large_value_takes_steps() {
         "return 3 ** x % 7",
         "return pow(3, x) % 7",
         "return (1 << x) % 7",
-        "return len([0] * x) % 7",
-        "return sum(range(x)) % 7",
+        "return len('-' * (x * 50)) % 7",
+        "return sum(range(x * 30)) % 7",
         "import math; return math.comb(x, 2) % 7",
         "y = 3\n    for _ in range(x.bit_length()): y *= y\n    return y % 7",
     ] {
@@ -204,6 +204,14 @@ fn an_operation_on_a_large_value_takes_steps() {
         assert!(!small.killed.is_empty() && large.killed.is_empty(), "{body}: {executed:?}");
         assert!(matches!(large.outcome, Outcome::Return(_)), "{body}");
     }
+}
+
+#[test]
+fn large_operands_do_not_change_a_fingerprint() {
+    let [weighed, unweighed] = ["2 ** (x * x)", "2 .__pow__(x * x)"]
+        .map(|power| run(&format!("def f(x):\n    return {power} % 1009\n"), &["1", "2", "3"]));
+    assert!(!weighed[0].behaviour.is_empty());
+    assert_eq!(weighed[0].behaviour, unweighed[0].behaviour);
 }
 
 #[test]

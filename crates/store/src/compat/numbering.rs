@@ -75,7 +75,7 @@ async fn last_shard_of_each_part(run: &Identity, remote: &Remote) -> anyhow::Res
     let sharding = Sharding::of_whole_run(run);
     let mut shards = Vec::new();
     for (shard, names) in names_by_shard {
-        let copy = tempfile::tempdir()?;
+        let copy = crate::temp_folder::private()?;
         for name in names {
             let path = copy.path().join(&name);
             fs::create_dir_all(path.parent().unwrap_or(copy.path()))?;

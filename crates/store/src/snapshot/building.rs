@@ -8,7 +8,7 @@ use std::{
     collections::BTreeSet,
     fs,
     io::{self, ErrorKind},
-    os::unix::fs::{PermissionsExt as _, symlink},
+    os::unix::fs::symlink,
     path::Path,
 };
 
@@ -55,7 +55,7 @@ pub fn take_snapshot(out: &Path, max_spooled: usize) -> Result<Option<TempDir>, 
     let Some(identity) = identity else { return Ok(None) };
 
     print_note!("the run in {} is unfinished; reading the functions that are finished so far", out.display());
-    let folder = private_temp_folder()?;
+    let folder = crate::temp_folder::private()?;
     let builder = SnapshotBuilder { out, snapshot: folder.path(), max_spooled };
 
     // An outcome moves from a journal into a written shard, and from a work folder into the output. The places are read
@@ -142,7 +142,7 @@ impl SnapshotBuilder<'_> {
     /// `identity` is that of the part. `is_wanted` gets the number that a shard has in the whole run.
     fn add_from_backup(&self, identity: &Identity, is_wanted: impl Fn(u64) -> bool) -> Result<(), Failure> {
         let part = Part::in_identity(identity);
-        let temp_folder = private_temp_folder()?;
+        let temp_folder = crate::temp_folder::private()?;
         let written = shards_with_files(self.out, Sample::FOLDERS, TABLE_EXTENSIONS)?;
 
         // The temporary folder is made to look like a work folder. It gets journals, the wording and the manifests.
@@ -200,9 +200,4 @@ impl SnapshotBuilder<'_> {
         }
         Ok(())
     }
-}
-
-/// Other users of the machine must not read the samples in it.
-fn private_temp_folder() -> io::Result<TempDir> {
-    tempfile::Builder::new().prefix("case2code-").permissions(fs::Permissions::from_mode(0o700)).tempdir()
 }

@@ -12,7 +12,7 @@ const SHARED_DOMAINS: &str = "gmail yahoo outlook hotmail icloud protonmail mail
 
 /// Finds the e-mail address around the `@` at this position.
 pub(super) fn around(text: &str, at: usize) -> Option<SecretSpan> {
-    let before = text[..at].trim_end_matches(|letter: char| letter.is_ascii_alphanumeric() || "._+-".contains(letter));
+    let before = text[..at].trim_end_matches(|letter: char| letter.is_alphanumeric() || "._+-".contains(letter));
     let user = &text[before.len()..at];
     let domain = leading(&text[at + 1..], "-._").trim_end_matches(['.', '-']).to_ascii_lowercase();
     let end = at + 1 + domain.len();
@@ -32,7 +32,7 @@ pub(super) fn around(text: &str, at: usize) -> Option<SecretSpan> {
     // As in `%s@shop.org` and `\n@shop.org`.
     let is_format_or_escape = user.len() == 1 && before.ends_with(['%', '\\']);
     // As in `a@self.net` and `a@model.net(x)`.
-    let is_matrix_product = domain.starts_with("self.") || text[end..].starts_with(['(', '[']);
+    let is_matrix_product = domain.starts_with("self.") || text[end..].starts_with('(');
 
     if is_example || is_in_url || is_format_or_escape || is_matrix_product {
         return None;

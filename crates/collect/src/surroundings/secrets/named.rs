@@ -4,6 +4,7 @@
 
 use std::ops::Range;
 
+use super::lists::{self, ListedText, Place};
 use super::text::{
     SecretSpan, count_changes, has_letter_and_digit, is_listed, is_message, is_placeholder, leading, skip_leading,
 };
@@ -127,52 +128,25 @@ pub(super) fn value_after(text: &str, word: Range<usize>) -> Option<SecretSpan> 
 pub(super) fn values_in_list(text: &str, word: Range<usize>) -> Vec<SecretSpan> {
     let name = &text[word.clone()];
     let singular = ["s", "S", "_list", "_LIST", "List"].iter().find_map(|ending| name.strip_suffix(ending));
-    let Some(hint) = singular.and_then(NameHint::of).or_else(|| NameHint::of(name)) else { return Vec::new() };
-    if name.split('_').any(|part| is_listed(PUBLIC_LISTS, part)) {
-        return Vec::new();
-    }
+    let plural_hint = singular.and_then(NameHint::of);
+    let Some(hint) = plural_hint.or_else(|| NameHint::of(name)) else { return Vec::new() };
+    let is_public = name.split('_').any(|part| is_listed(PUBLIC_LISTS, part));
 
-    // Names of fields in camel case look random too, but have no digits.
-    let may_be_secret = |value: &&str| hint != NameHint::Vague || has_letter_and_digit(value);
-    let values = listed_values(&text[word.end..]).into_iter().flatten();
-    values.filter(may_be_secret).filter_map(|value| secret_span(text, value, hint)).collect()
+    let secret_in = |ListedText { text: value, place }| {
+        // A key may be a user's name, and `password = {"label": "…"}` describes a field.
+        let is_named = place == Place::Item || (place == Place::Value && plural_hint.is_some());
+        let hint = if is_named && !is_public { hint } else { NameHint::Vague };
+
+        // Names of fields in camel case look random too, but have no digits.
+        secret_span(text, value, hint).filter(|_| hint != NameHint::Vague || has_letter_and_digit(value))
+    };
+    lists::texts_after_name(&text[word.end..]).into_iter().filter_map(secret_in).collect()
 }
 
 /// Returns the place of `value`, which must be a slice of `text`, if the hint accepts it as a secret.
 fn secret_span(text: &str, value: &str, hint: NameHint) -> Option<SecretSpan> {
     let start = value.as_ptr().addr() - text.as_ptr().addr();
     hint.accepts(value).then(|| SecretSpan::new(start, value, hint.kind()))
-}
-
-/// The texts in `= ["…", "…"]` and `in ("…", "…")`, and the values in `= {"user": "…"}`.
-fn listed_values(after: &str) -> Option<Vec<&str>> {
-    let after_name = after.trim_start_matches(['"', '\'', ']', ' ']);
-    let mut list = ["=", ":", "in ", "not in "].iter().find_map(|operator| after_name.strip_prefix(operator))?;
-    if after_name.starts_with(':') {
-        list = skip_leading(list.trim_start(), "_.[]|, ").strip_prefix('=').unwrap_or(list);
-    }
-    let mut rest = list.trim_start().strip_prefix(['[', '(', '{'])?;
-
-    let mut values = Vec::new();
-    while let Some(value) = literal(skip_comments(rest)) {
-        let end = value.as_ptr().addr() - rest.as_ptr().addr() + value.len();
-        let after_value = rest[end..].trim_start_matches(['"', '\'', ' ']);
-        if !after_value.starts_with(':') {
-            values.push(value);
-        }
-
-        let Some(next) = after_value.strip_prefix([',', ':']) else { break };
-        rest = next;
-    }
-    Some(values)
-}
-
-/// Skips spaces, line breaks and comments.
-fn skip_comments(mut text: &str) -> &str {
-    while let Some(comment) = text.trim_start().strip_prefix('#') {
-        text = &comment[comment.find('\n').unwrap_or(comment.len())..];
-    }
-    text.trim_start()
 }
 
 /// The second argument in `login(user, "…")` and `auth=(user, "…")`.

@@ -4,8 +4,8 @@ use phonenumber::country;
 
 use super::text::SecretSpan;
 
-/// A name that contains one of these says that its value is a telephone number.
-const NAME_PARTS: [&str; 5] = ["phone", "mobile", "whatsapp", "telefon", "msisdn"];
+/// A name that ends with one of these says that its value is a telephone number.
+const NAME_ENDINGS: [&str; 5] = ["phone", "mobile", "whatsapp", "telefon", "msisdn"];
 /// People write these digits into examples.
 const EXAMPLE_DIGITS: [&str; 7] = ["123456", "234567", "987654", "876543", "000000", "111111", "999999"];
 
@@ -23,7 +23,7 @@ pub(super) fn starting_at(text: &str, at: usize) -> Option<SecretSpan> {
     }
 
     // After a name or a bracket, it is part of a sum or of a difference.
-    if text[..at].ends_with(|letter: char| letter.is_alphanumeric() || "_)].".contains(letter))
+    if text[..at].ends_with(|letter: char| letter.is_alphanumeric() || "_)]".contains(letter))
         || number.starts_with("+ ")
     {
         return None;
@@ -35,14 +35,21 @@ pub(super) fn starting_at(text: &str, at: usize) -> Option<SecretSpan> {
 
 /// Whether a value beside this name may be a telephone number.
 pub(super) fn is_telling(name: &str) -> bool {
-    let contains = |part: &&str| name.as_bytes().windows(part.len()).any(|it| it.eq_ignore_ascii_case(part.as_bytes()));
-    NAME_PARTS.iter().any(contains) || name.eq_ignore_ascii_case("tel")
+    fn without<'a>(name: &'a str, ending: &str) -> Option<&'a str> {
+        let (start, end) = name.split_at_checked(name.len().checked_sub(ending.len())?)?;
+        end.eq_ignore_ascii_case(ending).then(|| start.trim_end_matches(['_', '-']))
+    }
+
+    let name = name.trim_end_matches(|letter: char| letter.is_ascii_digit() || "_sS".contains(letter));
+    let name = ["number", "num", "no"].iter().find_map(|ending| without(name, ending)).unwrap_or(name);
+    NAME_ENDINGS.iter().any(|ending| without(name, ending).is_some()) || name.eq_ignore_ascii_case("tel")
 }
 
 /// Finds the number that is assigned to a telling name, which ends at this position. Its country is unknown, so any digits count.
 pub(super) fn after_name(text: &str, name_end: usize) -> Option<SecretSpan> {
     let after_name = text[name_end..].trim_start_matches(['"', '\'', ']', ' ']);
-    let value = after_name.strip_prefix(['=', ':'])?.trim_start_matches(['=', ' ', '"', '\'']);
+    let value = after_name.strip_prefix(['=', ':'])?.trim_start_matches(" str");
+    let value = value.trim_start_matches(['=', ' ', '[', '"', '\'']);
     Some(span(text.len() - value.len(), leading_number(value)?))
 }
 
@@ -54,7 +61,7 @@ fn span(start: usize, number: &str) -> SecretSpan {
 fn leading_number(text: &str) -> Option<&str> {
     let is_in_number = |(position, byte): &(usize, u8)| match byte {
         b'+' => *position == 0,
-        _ => byte.is_ascii_digit() || b" -.()".contains(byte),
+        _ => byte.is_ascii_digit() || b" -./()".contains(byte),
     };
     let length = text.bytes().enumerate().take(MAX_BYTES).take_while(is_in_number).count();
     let number = text[..length].trim_end_matches(|letter: char| !letter.is_ascii_digit());
@@ -78,5 +85,7 @@ fn leading_number(text: &str) -> Option<&str> {
 
 fn has_american_layout(number: &str) -> bool {
     let layout = || number.bytes().map(|byte| if byte.is_ascii_digit() { b'0' } else { byte });
-    ["000-000-0000", "000.000.0000", "(000) 000-0000", "(000)000-0000"].iter().any(|known| layout().eq(known.bytes()))
+    ["000-000-0000", "0-000-000-0000", "000.000.0000", "(000) 000-0000", "(000)000-0000"]
+        .iter()
+        .any(|known| layout().eq(known.bytes()))
 }

@@ -19,6 +19,7 @@ class Budget:
     step_factor: int
     spare_steps: int
     max_idle_steps: int
+    ignores_weights: int
     max_finds: int
     max_result_chars: int
     wanted_values: int

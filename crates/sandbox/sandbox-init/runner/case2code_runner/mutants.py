@@ -13,7 +13,7 @@ from .job import Job, MutantJob
 from .program import execute, new_module, with_keywords
 from .protocol import MUTANT
 from .values import SCALARS, class_name_of, comparable
-from .weights import weigh_count, weigh_size
+from .weights import NO_WEIGHTS, WEIGHTS
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -27,7 +27,6 @@ STEPS_PER_FRAME = 2000  # Each frame restarts the clock of the time limit.
 SIZED = {list, tuple, set, dict}
 FEW_VALUES, MAX_VALUES = 64, 20_000
 FAILED, TOO_SLOW = "<failed>", "<too slow>"
-COUNTERS = {"_compress_": compress, "_weigh_count_": weigh_count, "_weigh_size_": weigh_size}
 
 steps_left: Callable[[Iterator[int]], int] = vars(type(iter(range(1))))["__length_hint__"]
 reached: set[int] = set()  # the mutants whose places the function has run
@@ -53,7 +52,8 @@ class Mutants:
 
     def define(self, mutant: object) -> dict[str, Any]:
         steps = iter(range(1, self.plan.budget.max_steps))
-        names = new_module("program", {"_mutant_": mutant, "_steps_": steps, **COUNTERS})
+        weights = NO_WEIGHTS if self.plan.budget.ignores_weights else WEIGHTS
+        names = new_module("program", {"_mutant_": mutant, "_compress_": compress, "_steps_": steps, **weights})
         execute("<mutants>", self.plan.program, names)
         names["_function_"] = with_keywords(self.job, names.get(self.job.function_name))
         self.steps += self.plan.budget.max_steps - steps_left(steps) + self.plan.budget.definition_steps

@@ -9,22 +9,38 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
     from typing import Any
 
-FREE_UNITS = 1000  # A unit is a bit of a number, or an item of a sequence.
-UNITS_PER_STEP = 10
-MAX_UNITS = 1 << 30
+FREE_BITS, BITS_PER_STEP = 1000, 10  # The work on a long number grows faster than its length.
+ITEMS_PER_STEP = 1000
+MAX_STEPS = 1 << 30
 SEQUENCES = {str, bytes, list, tuple, range}
 
 
-def weigh_count(value: Any, steps: Iterator[int]) -> Any:
-    """For an exponent, or a number of repetitions. Raises StopIteration if the steps do not suffice."""
-    if type(value) is int and value > FREE_UNITS:
-        next(islice(steps, (min(value, MAX_UNITS) - FREE_UNITS) // UNITS_PER_STEP, None))
+def take(count: int, steps: Iterator[int]) -> None:
+    """Raises StopIteration if the steps do not suffice."""
+    next(islice(steps, min(count, MAX_STEPS), None))
+
+
+def weigh_bits(value: Any, steps: Iterator[int]) -> Any:
+    """For an exponent."""
+    if type(value) is int and value > FREE_BITS:
+        take((value - FREE_BITS) // BITS_PER_STEP, steps)
+    return value
+
+
+def weigh_items(value: Any, steps: Iterator[int]) -> Any:
+    """For a number of repetitions."""
+    if type(value) is int and value > ITEMS_PER_STEP:
+        take(value // ITEMS_PER_STEP, steps)
     return value
 
 
 def weigh_size(value: Any, steps: Iterator[int]) -> Any:
     if type(value) is int:
-        weigh_count(value.bit_length(), steps)
+        weigh_bits(value.bit_length(), steps)
     elif type(value) in SEQUENCES:
-        weigh_count(len(value[:MAX_UNITS]), steps)  # `len` fails on a longer range
+        weigh_items(len(value[:MAX_STEPS]), steps)  # `len` fails on a very long range
     return value
+
+
+WEIGHTS = {"_weigh_bits_": weigh_bits, "_weigh_items_": weigh_items, "_weigh_size_": weigh_size}
+NO_WEIGHTS = dict.fromkeys(WEIGHTS, lambda value, _: value)

@@ -26,6 +26,7 @@ def observe(goal, wanted_kills, steps_left=1000, max_idle_steps=100):
         "steps_left": steps_left,
         "skipped_mutants": [],
         "budget": dict.fromkeys(job.Budget.__annotations__, 100)
+        | dict(ignores_weights=0)
         | dict(wanted_per_kind=0, max_paths=0, call_steps=0, definition_steps=0, max_idle_steps=max_idle_steps),
     }
     fields = dict(function_name="f", program="", examples="examples = [dict(x=1), dict(x=5)]", is_unbuffered=False)
