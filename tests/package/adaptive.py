@@ -53,7 +53,7 @@ def train(steps, resume):
 if __name__ == "__main__":
     assert with_bonus(unknown, lambda **_: [1.0])(completions=[""]) == [None]
     assert with_bonus(lambda **_: [1.0], lambda **_: [1.0], 0.5)(completions=[""]) == [1.5]
-    assert pickle.loads(pickle.dumps(with_bonus(scripted, unknown))).__name__ == "scripted_with_bonus"
+    assert pickle.loads(pickle.dumps(with_bonus(unknown, unknown))).__name__ == "unknown_with_bonus"
     train(STEPS, resume=False)
     trainer, tasks = train(2 * STEPS, resume=True)
     everywhere = trainer.accelerator.gather_for_metrics([seen], use_gather_object=True)
