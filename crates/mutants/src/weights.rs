@@ -1,5 +1,6 @@
-//! Makes operations take steps if their work grows with a value and without any loop, as in `2 ** n` and `[0] * n`.
-//! Otherwise only the time limit would end them, and the result would depend on the machine's load.
+//! Charges steps for operations on large values, such as `2 ** n` and `[0] * n`.
+//!
+//! These can take long without any loop. If a time limit had to stop them, samples would depend on the machine's load.
 
 use python::syntax::{Nodes, last_name};
 use ruff_python_ast::{Expr, ExprCall, Operator};

@@ -25,7 +25,7 @@ struct TakenId {
 pub(crate) struct ContentHashes {
     sample: u64,
     function: u64,
-    /// A hash of the sample with its id, but without any `@2` that earlier merges have added to the id.
+    /// A hash of the sample and its original id. A merge may have added a suffix such as `@2` to the id, which is ignored.
     with_id: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Names the arguments of a run, and their files, without revealing where the corpus lies on this machine.
+//! Shortens the absolute paths of a run's input, so that ids and `run.json` do not reveal local folders.
 
 use std::{
     collections::HashMap,

@@ -77,7 +77,7 @@ impl Row for Sample {
         columns
     }
 
-    /// Most values of a sample are in its examples, so these are converted directly and not through JSON.
+    /// The examples are the largest column. To save time, it is built directly, and only the others go through JSON.
     fn encode(mut rows: Vec<Self>, layout: Layout) -> anyhow::Result<RecordBatch> {
         let examples = Vec::from_iter(rows.iter_mut().map(|sample| std::mem::take(&mut sample.examples)));
         let (schema, mut columns, _) = encode(&rows, layout)?.into_parts();

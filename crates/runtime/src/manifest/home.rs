@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 const MARK: &str = "$HOME";
 
-/// Returns a value as JSON in which no text begins with the home folder.
+/// Converts a value to JSON, and writes `$HOME` in place of the home folder at the start of each path.
 pub fn without_home(value: impl Serialize) -> Value {
     let mut value = json!(value);
     if let Some(home) = home_folder() {

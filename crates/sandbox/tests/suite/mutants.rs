@@ -187,7 +187,7 @@ fn a_function_that_takes_too_many_steps_is_not_measured() {
     assert_eq!(executed.mutants, Some(Vec::new()));
 }
 
-/// The second input needs far less than the time limit, so only its steps can leave it out.
+/// No mutant runs on the large input, because that takes too many steps. It stays far below the time limit.
 #[test]
 fn an_operation_on_a_large_value_takes_steps() {
     for body in [
